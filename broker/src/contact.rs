@@ -95,7 +95,7 @@ async fn observe(parts: &MonitorParts) -> Contact {
     if is_connected() {
         return Contact::Connected;
     }
-    let voters = parts.metadata.quorum().voters.present.clone();
+    let voters = parts.metadata.quorum().voters.current.clone();
     let others = voters.iter().filter(|id| **id != parts.metadata.own());
     let probes = join_all(others.map(|id| probe(parts, *id))).await;
     match is_connected() {

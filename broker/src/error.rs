@@ -6,10 +6,10 @@ use std::ops::Range;
 
 use headwater_core::group;
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{KafkaConfigError, Refused};
+use headwater_core::metadata::{KafkaConfigError, Rejected};
 use headwater_core::names::NameError;
-use headwater_core::reason::{Facts, Reason};
-use headwater_core::replica::Refusal;
+use headwater_core::reason::{ErrorDetails, Reason};
+use headwater_core::replica::Rejection;
 use headwater_log::LogError;
 use headwater_record::{LeaderEpoch, Offset, RecordError};
 use headwater_tier::TierError;
@@ -93,7 +93,7 @@ pub enum BrokerError {
     Refused {
         topic: String,
         partition: u32,
-        refusal: Refusal,
+        refusal: Rejection,
     },
     /// Another broker rejected a forwarded request.
     #[error("{message}")]
@@ -156,7 +156,7 @@ pub enum BrokerError {
     TierNotConfigured,
     /// The metadata state machine rejected a change.
     #[error(transparent)]
-    Metadata(#[from] Refused),
+    Metadata(#[from] Rejected),
     /// No majority of the quorum can be reached.
     #[error("the metadata quorum has no leader")]
     NoQuorum,
@@ -172,7 +172,7 @@ pub enum BrokerError {
     },
     /// The group coordinator rejected the request.
     #[error(transparent)]
-    Group(Box<group::Refusal>),
+    Group(Box<group::Rejection>),
     /// The client has sent more than its credit.
     #[error("{unacked} bytes are unacknowledged on this stream, the credit is {credit}")]
     CreditExceeded {
@@ -200,8 +200,8 @@ pub enum BrokerError {
     },
 }
 
-impl From<group::Refusal> for BrokerError {
-    fn from(refusal: group::Refusal) -> BrokerError {
+impl From<group::Rejection> for BrokerError {
+    fn from(refusal: group::Rejection) -> BrokerError {
         BrokerError::Group(Box::new(refusal))
     }
 }
@@ -311,7 +311,7 @@ impl BrokerError {
     }
 
     /// Returns the machine-readable error details, by name.
-    pub fn facts(&self) -> Facts {
+    pub fn facts(&self) -> ErrorDetails {
         let mut facts = match self {
             BrokerError::TopicNotFound { topic, nearest } => {
                 vec![("topic", topic.clone()), ("nearest", nearest.join(","))]
@@ -335,7 +335,7 @@ impl BrokerError {
                 ("leader", leader.to_string()),
                 ("leader_address", address.clone()),
             ],
-            BrokerError::Refused { refusal, .. } => refusal.facts(),
+            BrokerError::Refused { refusal, .. } => refusal.details(),
             BrokerError::WrongEpoch { actual, .. } => vec![("leader_epoch", actual.0.to_string())],
             BrokerError::OffsetOutOfRange { start, end, .. } => vec![
                 ("log_start_offset", start.to_string()),
@@ -345,7 +345,7 @@ impl BrokerError {
                 source: TierError::DataLoss { object, .. } | TierError::Damaged { object, .. },
                 ..
             } => vec![("object", object.clone())],
-            BrokerError::Metadata(refused) => refused.facts(),
+            BrokerError::Metadata(refused) => refused.details(),
             BrokerError::CreditExceeded { credit, .. } => {
                 vec![("credit_bytes", credit.to_string())]
             }

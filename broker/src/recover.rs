@@ -83,7 +83,7 @@ impl Recovery {
         let disk: Arc<dyn Disk> = Arc::new(disk);
         let identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())?;
         ensure!(
-            Format::of_disk(&*disk) == Some(Format::Quorum),
+            Format::detect(&*disk) == Some(Format::Quorum),
             "{shown} has no readable quorum log; a single broker needs no recovery"
         );
         let survivor = Survivor::open(disk)?;
@@ -146,7 +146,7 @@ impl Recovery {
             broker_id: self.own.0,
             is_needed: !brokers_given_up.is_empty()
                 || self.survivor.is_rejoining
-                || self.survivor.voters != Voters::alone(self.own),
+                || self.survivor.voters != Voters::single(self.own),
             brokers_given_up,
             term: last.term,
             index: last.index,

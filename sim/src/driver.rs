@@ -186,26 +186,26 @@ impl Simulation {
         let world = self.world.clone();
         self.spawn(id, async move {
             let checked = fence.check(&tier, world.now_ms()).await;
-            let answer = match checked {
+            let response = match checked {
                 Err(error) => Err(error.to_string()),
                 Ok(()) if fence.is_stale(world.now_ms()) => Err("the fence is stale".to_owned()),
                 Ok(()) => propose(&world, id, proposal).await,
             };
             world.after(0, move |simulation| {
-                simulation.in_process(id, move |simulation| simulation.answered(id, &answer));
+                simulation.in_process(id, move |simulation| simulation.answered(id, &response));
             });
         });
     }
 
-    fn answered(&mut self, id: ProcessId, answer: &Result<(), String>) {
+    fn answered(&mut self, id: ProcessId, response: &Result<(), String>) {
         let (now, jitter) = self.now_and_jitter();
         let head = self.metadata.head();
         if let Some(process) = self.processes.get_mut(&id) {
             if !process.is_deposed {
                 process.head = head;
             }
-            let refused = answer.as_ref().err().map(String::as_str);
-            process.partition.on_commit_result(refused, now, jitter);
+            let rejected = response.as_ref().err().map(String::as_str);
+            process.partition.on_commit_result(rejected, now, jitter);
         }
     }
 

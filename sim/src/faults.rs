@@ -118,7 +118,7 @@ pub struct Weather {
     /// [`Fault::ErrorBefore`].
     pub error_before: u64,
     /// [`Fault::AnswerLost`].
-    pub answer_lost: u64,
+    pub response_lost: u64,
     /// [`Fault::LateEffect`].
     pub late_effect: u64,
     /// [`Fault::Throttled`].
@@ -148,7 +148,7 @@ impl Weather {
         };
         Weather {
             error_before: rate(80),
-            answer_lost: rate(80),
+            response_lost: rate(80),
             late_effect: rate(60),
             throttled: rate(60),
             slow: rate(40),

@@ -64,7 +64,7 @@ impl Metadata {
 
     fn apply(&mut self, command: &Command) -> Applied {
         let applied = self.image.apply(command);
-        applied.unwrap_or_else(|refused| panic!("{command:?}: {refused}"))
+        applied.unwrap_or_else(|rejected| panic!("{command:?}: {rejected}"))
     }
 
     pub(crate) fn cluster(&self) -> Uuid {
@@ -161,7 +161,7 @@ impl Metadata {
             heads: vec![commit],
         }));
         match applied {
-            Applied::TierHeads(judged) => match judged.refused.first() {
+            Applied::TierHeads(judged) => match judged.rejected.first() {
                 Some((_, why)) => Err(why.to_string()),
                 None => Ok(()),
             },
@@ -176,7 +176,7 @@ impl Metadata {
 
     /// Returns whether the deleted topic still awaits cleanup.
     pub(crate) fn has_tombstone(&self) -> bool {
-        self.image.tombstones().next().is_some()
+        self.image.deleted_topics().next().is_some()
     }
 
     /// Confirms that the deleted topic is gone from both the disk and the tier.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use headwater_core::replica::{Input, Outcome, Output, Replica, Ticket, TurnContext};
+use headwater_core::replica::{Input, Outcome, Output, Replica, StepContext, Ticket};
 use headwater_log::sim::SimDisk;
 use headwater_log::{
     EpochJob, FileCache, Journal, JournalLimits, Log, LogEnv, MarkStore, Now, StartJob, SyncJob,
@@ -186,23 +186,23 @@ impl Simulation {
         Input::Tiered {
             start: head.start,
             end: head.end,
-            eager: self.settings.eager,
+            eager_local_deletion: self.settings.eager,
         }
     }
 
     /// Runs one step of a process's replica and handles its outputs.
     pub(crate) fn turn(&mut self, id: ProcessId, inputs: Vec<Input>) {
-        let context = TurnContext {
+        let context = StepContext {
             now: self.now(),
             storage_full: self.settings.storage_full,
             wall_clock_suspect: self.settings.clock_suspect,
-            cut_off: false,
+            lease_expired: false,
             within_grace: false,
         };
         let Some(process) = self.processes.get_mut(&id) else {
             return;
         };
-        let outputs = process.replica.turn(&context, inputs);
+        let outputs = process.replica.step(&context, inputs);
         self.observe(id);
         for output in outputs {
             self.follow_output(id, output);
@@ -227,10 +227,10 @@ impl Simulation {
                 return;
             }
             Output::NeedSync => process.replica.take_sync_job().map(Job::Sync),
-            Output::BeginEpoch(job) => Some(Job::Epoch(job)),
+            Output::StartEpoch(job) => Some(Job::Epoch(job)),
             Output::MoveStart(job) => Some(Job::Start(job)),
             Output::NeedReclaim => Some(Job::Reclaim),
-            Output::Published => None,
+            Output::Publish => None,
             Output::StorageFailed(error) => return self.fail(format!("storage failed: {error}")),
             Output::Fetch(_) | Output::NeedTruncate | Output::ChangeInSync(_) => {
                 unreachable!("every replica here leads alone")
@@ -265,7 +265,7 @@ impl Simulation {
                 };
                 synced.map(|()| Some(Input::Synced(job.end)))
             }
-            Some(Job::Epoch(job)) => job.run().map(|()| Some(Input::EpochBegun(job.epoch))),
+            Some(Job::Epoch(job)) => job.run().map(|()| Some(Input::EpochStarted(job.epoch))),
             Some(Job::Start(job)) => job.run().map(|()| {
                 if !process.is_deposed {
                     self.check.start_is_durable(job.log_start);

@@ -2,7 +2,7 @@
 //! everything must converge.
 
 use bytes::Bytes;
-use headwater_core::replica::{Acks, Append, DuplicateIf, Input, PipelinePosition, Ticket};
+use headwater_core::replica::{Acks, Append, DuplicateMatch, Input, PipelinePosition, Ticket};
 use headwater_log::sim::SimDisk;
 use headwater_record::{Batch, BatchBuilder, Compression, Offset, Record};
 
@@ -87,7 +87,7 @@ impl Simulation {
             acks: Acks::All,
             expected_offset: None,
             order: None,
-            duplicate_if: DuplicateIf::SameBytes,
+            duplicate_match: DuplicateMatch::SameBytes,
             pipeline: PipelinePosition::Unknown,
         };
         self.turn(id, vec![Input::Append(append)]);

@@ -80,7 +80,7 @@ impl Settings {
             durability: self.durability,
             message_bytes_max: 1 << 20,
             timestamp_ahead_ms_max: 3_600_000,
-            timestamp_behind_ms_max: None,
+            timestamp_age_ms_max: None,
             min_in_sync: 1,
             background_sync_ms: 5_000,
             uses_reserve: false,

@@ -83,7 +83,7 @@ pub const LOG_ENDS_PER_COMMAND_MAX: usize = 10_000;
 pub const REPLICA_REPORTS_PER_COMMAND_MAX: usize = 10_000;
 /// Maximum tier heads held for all deleted topics, about 40 bytes each. Bounds the image if topics
 /// are created and deleted while the tier is down.
-pub const TOMBSTONE_HEADS_MAX: usize = 1_000_000;
+pub const DELETED_TOPIC_HEADS_MAX: usize = 1_000_000;
 
 /// Maximum topics per cluster: ten times the benchmarked number. Every broker holds the image in
 /// memory.
@@ -107,10 +107,10 @@ pub const REPLICATION_FACTOR_MAX: u32 = 15;
 pub const REPLICATION_FACTOR_DEFAULT: u32 = 3;
 /// Maximum deleted topics whose data removal is unconfirmed. Each needs confirmation from brokers,
 /// so without a limit a broker that never returns would grow the image forever.
-pub const TOMBSTONES_MAX: usize = 100_000;
+pub const DELETED_TOPICS_MAX: usize = 100_000;
 /// Upper bound of the image's counters, equal to the API's integer range. Real values stay far
 /// below it, so a higher persisted value is invalid.
-pub const NUMBER_MAX: u32 = i32::MAX as u32;
+pub const COUNTER_MAX: u32 = i32::MAX as u32;
 /// Maximum named producers per cluster, about 300 bytes each.
 pub const NAMED_PRODUCERS_MAX: usize = 100_000;
 /// At [`NAMED_PRODUCERS_MAX`], a new name evicts the least recently used one if that has been
@@ -138,11 +138,11 @@ pub const INCARNATIONS_MAX: usize = 1_024;
 /// with three replicas each. Also bounds the allocation for a corrupt length.
 pub const COMMAND_BYTES_MAX: usize = 4 << 20;
 /// Heartbeat interval of the quorum's leader.
-pub const QUORUM_BEAT_MS: u64 = 200;
+pub const QUORUM_HEARTBEAT_MS: u64 = 200;
 /// Minimum election timeout: five heartbeats, so that a slow disk alone does not depose a leader.
-pub const QUORUM_PATIENCE_MS_MIN: u64 = 1_000;
+pub const QUORUM_ELECTION_TIMEOUT_MS_MIN: u64 = 1_000;
 /// Maximum election timeout. Timeouts are randomized so that two brokers rarely campaign at once.
-pub const QUORUM_PATIENCE_MS_MAX: u64 = 2_000;
+pub const QUORUM_ELECTION_TIMEOUT_MS_MAX: u64 = 2_000;
 /// A broker that the quorum's leader has not heard from for this long is fenced and loses its
 /// leaderships. Longer than any election timeout, so that a new leader hears from all live brokers
 /// first.
@@ -152,13 +152,13 @@ pub const QUORUM_SESSION_MS: u64 = 3_000;
 pub const QUORUM_VOTER_REPLACE_MS: u64 = 30_000;
 /// Timeout of a leadership transfer, during which the leader accepts no commands. Equal to the
 /// minimum election timeout.
-pub const QUORUM_TRANSFER_MS: u64 = QUORUM_PATIENCE_MS_MIN;
+pub const QUORUM_TRANSFER_MS: u64 = QUORUM_ELECTION_TIMEOUT_MS_MIN;
 /// Time that a broker has to install a snapshot before it is resent.
 pub const QUORUM_INSTALL_MS: u64 = 10_000;
 /// Maximum size of the entries in one append message.
 pub const QUORUM_APPEND_BYTES_MAX: usize = 1 << 20;
 /// Overhead that the Raft log stores with each command or image: term, checksum and voters.
-pub const QUORUM_ENTRY_BYTES_MORE: usize = 1 << 10;
+pub const QUORUM_ENTRY_OVERHEAD_BYTES: usize = 1 << 10;
 /// Maximum size of an encoded image: ten times 100,000 topics of about 300 bytes. Also bounds the
 /// allocation for a corrupt length.
 pub const IMAGE_BYTES_MAX: usize = 512 << 20;

@@ -38,9 +38,9 @@ impl Extend<(BrokerId, FollowerLag)> for FollowerLags {
     /// Keeps each broker's worst lag and its latest progress.
     fn extend<T: IntoIterator<Item = (BrokerId, FollowerLag)>>(&mut self, lags: T) {
         for (broker, lag) in lags {
-            let known = self.0.entry(broker).or_insert(lag);
-            known.lag_ms = known.lag_ms.max(lag.lag_ms);
-            known.idle_ms = known.idle_ms.min(lag.idle_ms);
+            let worst = self.0.entry(broker).or_insert(lag);
+            worst.lag_ms = worst.lag_ms.max(lag.lag_ms);
+            worst.idle_ms = worst.idle_ms.min(lag.idle_ms);
         }
     }
 }
@@ -58,7 +58,7 @@ pub struct Observation {
     /// Monotonic time.
     pub now_ms: u64,
     /// Whether the broker's session with the quorum has expired.
-    pub cut_off: bool,
+    pub session_expired: bool,
     /// The disk guard rejects new records.
     pub disk_full: bool,
     /// Age of the pending disk probe, or 0 if there is none.
@@ -72,7 +72,7 @@ pub struct Observation {
 /// only timers.
 #[derive(Debug)]
 pub struct Monitor {
-    own: Peer,
+    registration: Peer,
     reclaims_leadership: bool,
     wants_probes: bool,
     probe_failures: u32,
@@ -81,23 +81,23 @@ pub struct Monitor {
     /// Time since which the broker has been unfenced with a valid session.
     connected_since_ms: Option<u64>,
     /// The impairment in the metadata, and the time it was first seen.
-    state: (Option<Impairment>, u64),
+    last_impairment: (Option<Impairment>, u64),
     /// Doubles with each fault that follows soon after the last one.
-    recovering_ms: u64,
+    recovery_backoff_ms: u64,
 }
 
 impl Monitor {
     /// Creates the monitor of a broker that has just registered.
-    pub fn new(own: Peer, reclaims_leadership: bool) -> Monitor {
+    pub fn new(registration: Peer, reclaims_leadership: bool) -> Monitor {
         Monitor {
-            own,
+            registration,
             reclaims_leadership,
             wants_probes: false,
             probe_failures: 0,
             passing_since_ms: None,
             connected_since_ms: None,
-            state: (None, 0),
-            recovering_ms: 0,
+            last_impairment: (None, 0),
+            recovery_backoff_ms: 0,
         }
     }
 
@@ -108,38 +108,44 @@ impl Monitor {
 
     /// Returns the brokers to probe before the next step.
     pub fn probe_targets(&self, image: &Image) -> Vec<BrokerId> {
-        let others = image.brokers().filter(|it| it.id != self.own.broker);
+        let others = image
+            .brokers()
+            .filter(|it| it.id != self.registration.broker);
         let live = others.filter(|it| self.wants_probes && !it.fenced);
         live.map(|it| it.id).take(PROBE_PEERS_MAX).collect()
     }
 
     /// Returns the command to propose, if any. Later steps repeat it until the metadata reflects
     /// it.
-    pub fn turn(&mut self, image: &Image, seen: &Observation) -> Option<Command> {
-        let own = image.broker(self.own.broker)?;
-        let is_alone = image.brokers().nth(1).is_none();
-        if image.feature_level() < SAFETY_LEVEL || (is_alone && own.impairment.is_none()) {
+    pub fn step(&mut self, image: &Image, observation: &Observation) -> Option<Command> {
+        let local = image.broker(self.registration.broker)?;
+        let is_standalone = image.brokers().nth(1).is_none();
+        if image.feature_level() < SAFETY_LEVEL || (is_standalone && local.impairment.is_none()) {
             return None;
         }
-        let now_ms = seen.now_ms;
-        self.note_state(own.impairment, now_ms);
-        self.note_probes(image, seen);
-        let is_connected = !own.fenced && !seen.cut_off;
+        let now_ms = observation.now_ms;
+        self.record_state(local.impairment, now_ms);
+        self.record_probes(image, observation);
+        let is_connected = !local.fenced && !observation.session_expired;
         let connected_ms = elapsed(&mut self.connected_since_ms, is_connected, now_ms);
         // A follower that is fenced or impaired explains its own lag.
-        let is_sound = |id| {
+        let is_healthy = |id| {
             image
                 .broker(id)
                 .is_some_and(|it| !it.fenced && !it.is_impaired())
         };
-        let followers = seen.followers.0.iter().filter(|(id, _)| is_sound(**id));
+        let followers = observation
+            .followers
+            .0
+            .iter()
+            .filter(|(id, _)| is_healthy(**id));
         let followers: Vec<FollowerLag> = followers.map(|(_, lag)| *lag).collect();
         let is_lagging = followers.iter().any(|it| it.lag_ms >= PROBE_LAG_MS);
         let is_unreachable = is_lagging && self.probe_failures >= PROBE_FAILURES_MIN;
         let is_stalled = connected_ms >= STALL_MS && are_most_stalled(&followers);
-        let fault = if seen.disk_full {
+        let fault = if observation.disk_full {
             Some(Impairment::DiskFull)
-        } else if seen.disk_probe_ms >= STALL_MS {
+        } else if observation.disk_probe_ms >= STALL_MS {
             Some(Impairment::DiskStalled)
         } else {
             (is_connected && (is_unreachable || is_stalled)).then_some(Impairment::Replication)
@@ -148,25 +154,25 @@ impl Monitor {
         let passes = self.wants_probes
             && fault.is_none()
             && self.probe_failures == 0
-            && seen.disk_probe_ms < PROBE_LAG_MS;
+            && observation.disk_probe_ms < PROBE_LAG_MS;
         let has_passed = elapsed(&mut self.passing_since_ms, passes, now_ms) >= PROBES_PASSED_MS;
         // Probes start early, so that they have passed when the delay ends.
         let may_reclaim = self.reclaims_leadership
             && connected_ms >= RECLAIM_DELAY_MS - PROBES_PASSED_MS
-            && image.can_reclaim_leadership(own.id);
-        self.wants_probes = own.impairment.is_some() || is_lagging || may_reclaim;
+            && image.can_reclaim_leadership(local.id);
+        self.wants_probes = local.impairment.is_some() || is_lagging || may_reclaim;
 
-        let has_waited = now_ms.saturating_sub(self.state.1) >= self.recovering_ms;
-        let impairment = match own.impairment {
+        let has_waited = now_ms.saturating_sub(self.last_impairment.1) >= self.recovery_backoff_ms;
+        let impairment = match local.impairment {
             _ if fault.is_some() => fault,
             Some(Impairment::Recovering) if has_passed && has_waited => None,
             Some(_) if has_passed => Some(Impairment::Recovering),
-            present => present,
+            current => current,
         };
-        let broker = self.own;
-        if seen.cut_off {
+        let broker = self.registration;
+        if observation.session_expired {
             None
-        } else if impairment != own.impairment {
+        } else if impairment != local.impairment {
             Some(Command::SetImpairment { broker, impairment })
         } else {
             let is_due = may_reclaim && has_passed && connected_ms >= RECLAIM_DELAY_MS;
@@ -174,28 +180,31 @@ impl Monitor {
         }
     }
 
-    fn note_state(&mut self, impairment: Option<Impairment>, now_ms: u64) {
-        let (before, since_ms) = self.state;
+    fn record_state(&mut self, impairment: Option<Impairment>, now_ms: u64) {
+        let (before, since_ms) = self.last_impairment;
         if impairment == before {
             return;
         }
         if before.is_none() {
             let is_relapse = now_ms.saturating_sub(since_ms) < RECOVERING_MS_MAX;
             let doubled_ms = if is_relapse {
-                2 * self.recovering_ms
+                2 * self.recovery_backoff_ms
             } else {
                 0
             };
-            self.recovering_ms = doubled_ms.clamp(RECOVERING_MS_MIN, RECOVERING_MS_MAX);
+            self.recovery_backoff_ms = doubled_ms.clamp(RECOVERING_MS_MIN, RECOVERING_MS_MAX);
         }
-        self.state = (impairment, now_ms);
+        self.last_impairment = (impairment, now_ms);
     }
 
     /// The network counts as faulty only if no broker that is still live was reached.
-    fn note_probes(&mut self, image: &Image, seen: &Observation) {
+    fn record_probes(&mut self, image: &Image, observation: &Observation) {
         let is_live = |id| image.broker(id).is_some_and(|it| !it.fenced);
-        let has_failed = seen.probes.iter().any(|(id, _)| is_live(*id))
-            && seen.probes.iter().all(|(_, has_arrived)| !has_arrived);
+        let has_failed = observation.probes.iter().any(|(id, _)| is_live(*id))
+            && observation
+                .probes
+                .iter()
+                .all(|(_, has_arrived)| !has_arrived);
         self.probe_failures = match has_failed {
             true => self.probe_failures.saturating_add(1),
             false => 0,

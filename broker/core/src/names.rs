@@ -105,7 +105,7 @@ name! {
 
 impl TopicName {
     /// The name of the groups topic. No user input parses to this name.
-    pub(crate) fn of_groups() -> TopicName {
+    pub(crate) fn groups_topic() -> TopicName {
         TopicName(Arc::from("headwater/__headwater_groups"))
     }
 
@@ -135,11 +135,13 @@ impl TopicName {
 
 /// Whether `text` is a valid namespace, that is, a DNS label.
 pub fn is_namespace(text: &str) -> bool {
-    let inner = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
+    let is_alphanumeric = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
     text.len() <= NAMESPACE_BYTES_MAX
-        && text.bytes().all(|byte| inner(byte) || byte == b'-')
-        && text.bytes().next().is_some_and(inner)
-        && text.bytes().next_back().is_some_and(inner)
+        && text
+            .bytes()
+            .all(|byte| is_alphanumeric(byte) || byte == b'-')
+        && text.bytes().next().is_some_and(is_alphanumeric)
+        && text.bytes().next_back().is_some_and(is_alphanumeric)
 }
 
 fn parse(
@@ -194,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn names_are_parsed_or_refused_with_the_reason() {
+    fn names_are_parsed_or_rejected_with_the_reason() {
         check("orders", Ok("default/orders"));
         check("shop/orders", Ok("shop/orders"));
         check("shop/Orders_v1.2-x", Ok("shop/Orders_v1.2-x"));
@@ -267,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn the_two_readings_of_a_dotted_name_know_each_other() {
+    fn ambiguous_dotted_names_collide_in_both_directions() {
         let collision = |name: &str| {
             let name = TopicName::parse(name, "default").unwrap();
             name.collides_with("default").map(|other| other.to_string())

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// The class of an error, which each protocol maps to its own status codes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Fault {
+pub enum ErrorClass {
     /// The request can never be accepted.
     Invalid,
     /// The caller is not authenticated.
@@ -33,7 +33,7 @@ pub enum Fault {
 
 /// Whether the same request may succeed later.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Again {
+pub enum Retryability {
     /// A retry never succeeds.
     No,
     /// A retry may succeed within moments, without intervention.
@@ -68,12 +68,12 @@ macro_rules! reasons {
             }
 
             /// Returns the error class.
-            pub fn fault(self) -> Fault {
-                match self { $(Reason::$reason => Fault::$fault,)* }
+            pub fn fault(self) -> ErrorClass {
+                match self { $(Reason::$reason => ErrorClass::$fault,)* }
             }
 
             /// Whether the same request may succeed later.
-            pub fn again(self) -> Again {
+            pub fn again(self) -> Retryability {
                 match self { $(Reason::$reason => $again,)* }
             }
 
@@ -90,7 +90,7 @@ macro_rules! reasons {
     };
 }
 
-use Again::{After, Later, No, Soon};
+use Retryability::{After, Later, No, Soon};
 
 reasons! {
     InvalidField "INVALID_FIELD" Invalid No,
@@ -275,4 +275,4 @@ impl Reason {
 }
 
 /// Machine-readable details of an error, as key-value pairs.
-pub type Facts = Vec<(&'static str, String)>;
+pub type ErrorDetails = Vec<(&'static str, String)>;

@@ -37,15 +37,15 @@ pub enum Role {
 
 impl Role {
     /// Returns the role of `broker_id` for a partition.
-    pub fn of(image: &Image, partition: &Partition, own: BrokerId) -> Role {
+    pub fn of(image: &Image, partition: &Partition, broker_id: BrokerId) -> Role {
         let epoch = partition.leader_epoch;
-        if partition.leader != Some(own) {
+        if partition.leader != Some(broker_id) {
             let leader = partition.leader;
             return Role::Follow {
                 epoch,
                 loss_epoch: partition.loss_epoch,
                 leader,
-                is_leaving: !partition.replicas.contains(&own),
+                is_leaving: !partition.replicas.contains(&broker_id),
             };
         }
         let peer = |broker| Peer {
@@ -53,23 +53,25 @@ impl Role {
             // An unregistered member still counts, as having stored nothing.
             epoch: image
                 .broker(broker)
-                .map(|known| known.epoch)
+                .map(|registered| registered.epoch)
                 .unwrap_or_default(),
         };
         let is_live = |broker| {
             // Eligible replicas exist only while the ISR is too small. It then needs impaired brokers too.
-            let may_join = |known: &Broker| !known.is_impaired() || !partition.eligible.is_empty();
-            let known = image.broker(broker);
-            known.is_some_and(|known| !known.fenced && may_join(known))
+            let may_join =
+                |registered: &Broker| !registered.is_impaired() || !partition.eligible.is_empty();
+            let registered = image.broker(broker);
+            registered.is_some_and(|registered| !registered.fenced && may_join(registered))
                 && !partition.offline.contains(&broker)
         };
         let others = partition.replicas.iter().copied();
-        let others = others.filter(|broker| *broker != own && !partition.isr.contains(broker));
+        let others =
+            others.filter(|broker| *broker != broker_id && !partition.isr.contains(broker));
         let in_sync = partition.isr.iter().copied();
         let complete = partition.isr.iter().chain(&partition.eligible).copied();
-        let successors: Vec<BrokerId> = complete.filter(|broker| *broker != own).collect();
+        let successors: Vec<BrokerId> = complete.filter(|broker| *broker != broker_id).collect();
         let successors = (image.feature_level() >= SAFETY_LEVEL).then_some(successors);
-        let is_alone = successors.as_ref().is_some_and(Vec::is_empty);
+        let is_only_complete = successors.as_ref().is_some_and(Vec::is_empty);
         let unclean = partition.tier.map(|head| UncleanElection {
             loss_epoch: partition.loss_epoch,
             tier_epoch: head.leader_epoch,
@@ -77,9 +79,12 @@ impl Role {
         Role::Lead {
             epoch,
             successors,
-            unclean: unclean.filter(|it| is_alone && it.tier_epoch < it.loss_epoch),
+            unclean: unclean.filter(|it| is_only_complete && it.tier_epoch < it.loss_epoch),
             partition_epoch: partition.epoch,
-            in_sync: in_sync.filter(|broker| *broker != own).map(peer).collect(),
+            in_sync: in_sync
+                .filter(|broker| *broker != broker_id)
+                .map(peer)
+                .collect(),
             followers: others.filter(|broker| is_live(*broker)).map(peer).collect(),
         }
     }
@@ -92,7 +97,7 @@ impl Role {
     }
 
     /// Returns the leader epoch if this broker is the leader.
-    pub fn leads(&self) -> Option<LeaderEpoch> {
+    pub fn leading_epoch(&self) -> Option<LeaderEpoch> {
         match self {
             Role::Lead { epoch, .. } => Some(*epoch),
             Role::Follow { .. } => None,

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use headwater_core::group::{
-    Answer, Assignor, Caller, Client, CommittedOffset, Coordinator, GroupConfig, GroupEpoch,
-    GroupKey, Input, Join, MemberId, Output, Refusal, Replay, Request, Subscription, TopicShape,
+    Assignor, Caller, Client, CommittedOffset, Coordinator, GroupConfig, GroupEpoch, GroupKey,
+    Input, Join, MemberId, Output, Rejection, Replay, Request, Response, Subscription, TopicInfo,
     Topology,
 };
 use headwater_core::ids::TopicId;
 use headwater_core::names::TopicName;
-use headwater_core::replica::{Ticket, TurnContext};
+use headwater_core::replica::{StepContext, Ticket};
 use headwater_log::Now;
 use headwater_record::Offset;
 use peak_alloc::PeakAlloc;
@@ -18,40 +18,44 @@ use uuid::Uuid;
 #[global_allocator]
 static ALLOCATED: PeakAlloc = PeakAlloc;
 
-const CONTEXT: TurnContext = TurnContext {
+const CONTEXT: StepContext = StepContext {
     now: Now {
         monotonic_ms: 1_000,
         wall_ms: 1_700_000_000_000,
     },
     storage_full: false,
     wall_clock_suspect: false,
-    cut_off: false,
+    lease_expired: false,
     within_grace: false,
 };
 
 /// Sends a request to a coordinator whose log commits immediately.
-fn ask(
+fn send(
     coordinator: &mut Coordinator,
     group: &GroupKey,
     request: Request,
-) -> Result<Answer, Refusal> {
-    let question = Input::Request {
+) -> Result<Response, Rejection> {
+    let input = Input::Request {
         ticket: Ticket(1),
         group: group.clone(),
         request,
     };
-    let mut outputs = coordinator.turn(&CONTEXT, [question]);
+    let mut outputs = coordinator.step(&CONTEXT, [input]);
     let committed = Input::Committed(coordinator.log_end());
-    outputs.extend(coordinator.turn(&CONTEXT, [committed]));
-    let mut answers = outputs.into_iter().filter_map(|output| match output {
-        Output::Answer(_, result) => Some(result),
+    outputs.extend(coordinator.step(&CONTEXT, [committed]));
+    let mut responses = outputs.into_iter().filter_map(|output| match output {
+        Output::Response(_, result) => Some(result),
         _ => None,
     });
-    answers.next().expect("everything is committed")
+    responses.next().expect("everything is committed")
 }
 
 /// Adds a group with one member that has committed offsets for all partitions of a topic.
-fn add_group(coordinator: &mut Coordinator, number: u32, topic: &TopicName) -> Result<(), Refusal> {
+fn add_group(
+    coordinator: &mut Coordinator,
+    number: u32,
+    topic: &TopicName,
+) -> Result<(), Rejection> {
     let group = GroupKey::new("default", &format!("service-{number}")).unwrap();
     let member = MemberId::new(&Uuid::from_u128(number.into()).to_string()).unwrap();
     let join = Join {
@@ -67,17 +71,19 @@ fn add_group(coordinator: &mut Coordinator, number: u32, topic: &TopicName) -> R
         session_timeout_ms: 10_000,
         rebalance_timeout_ms: 60_000,
     };
-    let answer = ask(coordinator, &group, Request::Join(Box::new(join)))?;
-    let Answer::Joined {
-        joined, assignment, ..
-    } = answer
+    let response = send(coordinator, &group, Request::Join(Box::new(join)))?;
+    let Response::Joined {
+        join_epoch: joined,
+        assignment,
+        ..
+    } = response
     else {
-        panic!("{answer:?}");
+        panic!("{response:?}");
     };
     let by = Some(Caller {
         member,
         instance: None,
-        joined,
+        join_epoch: joined,
         epoch: assignment.epoch,
     });
     let offset = CommittedOffset {
@@ -91,16 +97,24 @@ fn add_group(coordinator: &mut Coordinator, number: u32, topic: &TopicName) -> R
         .iter()
         .map(|partition| (*partition, offset.clone()));
     let offsets = offsets.collect();
-    ask(coordinator, &group, Request::Commit { by, offsets }).map(drop)
+    send(
+        coordinator,
+        &group,
+        Request::Commit {
+            caller: by,
+            offsets,
+        },
+    )
+    .map(drop)
 }
 
 #[test]
-fn groups_take_the_memory_that_they_may_and_no_more() {
+fn group_memory_is_close_to_the_limit() {
     for (partitions, groups_min) in [(3, 2_250), (300, 110)] {
         let topic = TopicName::parse("orders", "default").unwrap();
         let id = TopicId(Uuid::from_u128(1));
-        let shape = TopicShape { id, partitions };
-        let topology = Arc::new(Topology::new([(topic.clone(), shape)]));
+        let info = TopicInfo { id, partitions };
+        let topology = Arc::new(Topology::new([(topic.clone(), info)]));
         let config = GroupConfig {
             state_bytes_max: 8 << 20,
             ..GroupConfig::default()
@@ -108,8 +122,8 @@ fn groups_take_the_memory_that_they_may_and_no_more() {
         let before = ALLOCATED.current_usage();
         let replay = Replay::new(Offset::ZERO);
         let mut coordinator = Coordinator::new(config, replay, topology, &CONTEXT);
-        let refused = (0..).find(|&number| add_group(&mut coordinator, number, &topic).is_err());
-        let groups = refused.expect("there is a bound");
+        let rejected = (0..).find(|&number| add_group(&mut coordinator, number, &topic).is_err());
+        let groups = rejected.expect("there is a bound");
         let taken = ALLOCATED.current_usage() - before;
         assert!(
             groups > groups_min,

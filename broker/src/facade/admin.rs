@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use headwater_core::ids::{BrokerId, Revision, TopicId};
 use headwater_core::metadata::{
-    Command, CreateTopic, DeleteTopic, EffectiveConfig, Image, Refused, Topic, TopicConfig,
+    Command, CreateTopic, DeleteTopic, EffectiveConfig, Image, Rejected, Topic, TopicConfig,
     UpdateTopic,
 };
 use headwater_core::replica::Outcome;
@@ -124,7 +124,7 @@ impl Broker {
         // The command carries all settings, so they must come from the revision that it expects.
         let actual = topic.revision;
         if let Some(expected) = change.revision.map(Revision).filter(|it| *it != actual) {
-            return Err(Refused::RevisionMismatch { expected, actual }.into());
+            return Err(Rejected::RevisionMismatch { expected, actual }.into());
         }
         let wanted = change.partitions.unwrap_or_default() as usize;
         self.check_room(wanted.saturating_sub(topic.partitions.len()))?;
@@ -132,7 +132,7 @@ impl Broker {
         // current value.
         let replication_factor = change
             .replication_factor
-            .filter(|it| !topic.has_factor(*it));
+            .filter(|it| !topic.has_replication_factor(*it));
         let smallest = topic.replication_factor.min(topic.replicas() as u32);
         if replication_factor > Some(smallest) {
             self.check_reach("topic.replication_factor", topic)?;
@@ -264,7 +264,7 @@ impl Broker {
                 Ok(command) if validate_only => return Ok((image, command)),
                 Ok(command) => match self.propose_at_level(command.clone()).await {
                     Err(BrokerError::Metadata(
-                        Refused::RevisionMismatch { .. } | Refused::TopicNotFound { .. },
+                        Rejected::RevisionMismatch { .. } | Rejected::TopicNotFound { .. },
                     )) if Instant::now() < deadline => {}
                     Err(error) => return Err(error),
                     Ok(()) => {
@@ -338,7 +338,7 @@ impl Broker {
     /// Returns the topic's effective settings.
     pub fn effective(&self, topic: &Topic) -> EffectiveConfig {
         self.image()
-            .effective(topic, &self.settings.topics.effective())
+            .effective_config(topic, &self.settings.topics.effective())
     }
 
     pub(super) fn compression_of(&self, topic: &Topic) -> Compression {
@@ -378,7 +378,7 @@ impl Broker {
 }
 
 /// Returns the image that results from applying `command` at the feature level it requires.
-fn preview(image: &Image, command: &Command) -> Result<Image, Refused> {
+fn preview(image: &Image, command: &Command) -> Result<Image, Rejected> {
     let mut image = image.clone();
     let level = command.feature_level();
     image.apply(&Command::RaiseFeatureLevel { level })?;

@@ -2,7 +2,7 @@
 
 use std::collections::HashSet;
 
-use headwater_core::group::{Answer, Refusal};
+use headwater_core::group::{Rejection, Response};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::OrderStream;
 use headwater_log::PartitionKey;
@@ -56,7 +56,7 @@ impl ForwardHandler for Broker {
         &self,
         partition: PartitionIdx,
         request: GroupQuestion,
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Rejection> {
         let input = move |ticket| request.input(ticket);
         self.groups.ask_partition(partition, input).await
     }

@@ -11,7 +11,7 @@ pub use classic::ClassicJoin;
 use headwater_core::group::classic::Request as ClassicRequest;
 use headwater_core::group::limits::GROUP_NAME_BYTES_MAX;
 use headwater_core::group::{
-    Answer, GroupDescription, GroupKey, KeyError, MemberId, Progress, Refusal, Request,
+    GroupDescription, GroupKey, KeyError, MemberId, Progress, Rejection, Request, Response,
 };
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
@@ -58,7 +58,7 @@ impl Broker {
         principal: &Principal,
         group: &GroupKey,
         request: Request,
-    ) -> Result<Answer, BrokerError> {
+    ) -> Result<Response, BrokerError> {
         let action = match &request {
             Request::Join(_)
             | Request::Heartbeat(_)
@@ -79,11 +79,11 @@ impl Broker {
                 }
                 Request::FetchOffsets { partitions } => {
                     let partitions = partitions.unwrap_or_default().into_iter();
-                    let nowhere = partitions.map(|partition| (partition, Progress::Nowhere));
-                    return Ok(Answer::Offsets(nowhere.collect()));
+                    let nowhere = partitions.map(|partition| (partition, Progress::NoOffset));
+                    return Ok(Response::Offsets(nowhere.collect()));
                 }
                 _ => {
-                    return Err(Refusal::GroupNotFound {
+                    return Err(Rejection::GroupNotFound {
                         group: group.clone(),
                     }
                     .into());
@@ -101,7 +101,7 @@ impl Broker {
         principal: &Principal,
         partition: PartitionIdx,
         question: GroupQuestion,
-    ) -> Result<Answer, BrokerError> {
+    ) -> Result<Response, BrokerError> {
         let own = self.identity.broker_id;
         let leader = self.coordinator(partition).filter(|&leader| leader != own);
         let answer = match (leader, &self.forwarding) {
@@ -195,7 +195,7 @@ impl Broker {
             });
         let mut groups = Vec::new();
         for answer in futures::future::try_join_all(lists).await? {
-            if let Answer::Groups(some) = answer {
+            if let Response::Groups(some) = answer {
                 groups.extend(some);
             }
         }

@@ -8,7 +8,7 @@ use headwater_core::ids::ProducerId;
 use headwater_core::metadata::KAFKA_LEVEL;
 use headwater_core::names::ProducerName;
 use headwater_core::replica::{
-    Acks, Append, DuplicateIf, Input, Order, OrderStream, Outcome, PipelinePosition, Refusal,
+    Acks, Append, DuplicateMatch, Input, Order, OrderStream, Outcome, PipelinePosition, Rejection,
     Ticket,
 };
 use headwater_log::PartitionKey;
@@ -35,7 +35,7 @@ pub struct ProduceRequest {
     /// Position of the request in its produce stream.
     pub order: Option<Order>,
     /// The rule that identifies a retry as a duplicate.
-    pub duplicate_if: DuplicateIf,
+    pub duplicate_if: DuplicateMatch,
     /// Decides whether an unknown producer may resume with this batch.
     pub pipeline: PipelinePosition,
 }
@@ -86,7 +86,7 @@ impl Broker {
         let memory = self.reserve_request(bytes).await;
         let (sender, answer) = oneshot::channel();
         self.append(request, ReplyRoute::Call(sender), memory);
-        let result = answer.await.unwrap_or(Err(Refusal::OutcomeUnknown));
+        let result = answer.await.unwrap_or(Err(Rejection::OutcomeUnknown));
         let result = result.map_err(|refusal| BrokerError::Refused {
             topic: topic.to_string(),
             partition,
@@ -107,9 +107,9 @@ impl Broker {
 
     /// Raises the feature level in the background if a batch was rejected because of the lower
     /// producer limit and all brokers support the higher one. The producer's retry then succeeds.
-    fn raise_producer_limit(&self, refusal: &Refusal) {
+    fn raise_producer_limit(&self, refusal: &Rejection) {
         let (image, level) = (self.image(), KAFKA_LEVEL);
-        let is_due = matches!(refusal, Refusal::TooManyProducers { .. })
+        let is_due = matches!(refusal, Rejection::TooManyProducers { .. })
             && image.feature_level() < level
             && image.brokers().all(|it| it.feature_level_max >= level);
         if is_due && let Ok(guard) = self.shared.raising.clone().try_lock_owned() {
@@ -141,7 +141,7 @@ impl Broker {
             acks,
             expected_offset,
             order,
-            duplicate_if,
+            duplicate_match: duplicate_if,
             pipeline,
         };
         let reply = ReplyTo::new(route, Some(memory));
@@ -211,7 +211,7 @@ impl Broker {
         records: Vec<(Record, bool)>,
         compression: Option<Compression>,
         producer: Option<ProducerIdentity>,
-    ) -> Result<(Batch, DuplicateIf), BrokerError> {
+    ) -> Result<(Batch, DuplicateMatch), BrokerError> {
         let compression = match compression {
             Some(compression) => compression,
             None => {
@@ -229,7 +229,7 @@ impl Broker {
         records: Vec<(Record, bool)>,
         compression: Compression,
         producer: Option<ProducerIdentity>,
-    ) -> Result<(Batch, DuplicateIf), BrokerError> {
+    ) -> Result<(Batch, DuplicateMatch), BrokerError> {
         let mut builder = BatchBuilder::new(compression);
         if let Some(producer) = producer {
             builder = builder.producer(producer);
@@ -241,7 +241,7 @@ impl Broker {
             }
             builder.push(&record)?;
         }
-        Ok((builder.build()?, DuplicateIf::SameRecords { arrived_ms }))
+        Ok((builder.build()?, DuplicateMatch::SameRecords { arrived_ms }))
     }
 
     /// Allocates the id of a new produce stream.

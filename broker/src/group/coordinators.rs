@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use headwater_core::group::{Answer, GroupKey, Input, MemberId, Refusal};
+use headwater_core::group::{GroupKey, Input, MemberId, Rejection, Response};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::Ticket;
 use headwater_record::LeaderEpoch;
@@ -47,17 +47,17 @@ impl Groups {
         &self,
         partition: PartitionIdx,
         input: impl FnOnce(Ticket) -> Input + Send + 'static,
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Rejection> {
         let mut running = self.running.subscribe();
         let started = running.wait_for(|running| running.contains_key(&partition.0));
         let questions = match timeout(COORDINATOR_WAIT, started).await {
             Ok(Ok(running)) => running[&partition.0].questions.clone(),
-            _ => return Err(Refusal::NotCoordinator),
+            _ => return Err(Rejection::NotCoordinator),
         };
         let (reply, answer) = oneshot::channel();
         let input = Box::new(input);
         drop(questions.send(Question { input, reply }).await);
-        answer.await.unwrap_or(Err(Refusal::NotCoordinator))
+        answer.await.unwrap_or(Err(Rejection::NotCoordinator))
     }
 
     /// Suspends the memory limit while offsets from a backup are committed.

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use headwater_core::group::{
-    Answer, Coordinator, Input, MemoryContext, Output, Refusal, Replay, ReplayError, classic,
+    Coordinator, Input, MemoryContext, Output, Rejection, Replay, ReplayError, Response, classic,
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::replica::{
-    self, Acks, Append, DuplicateIf, PipelinePosition, Ticket, TurnContext,
+    self, Acks, Append, DuplicateMatch, PipelinePosition, StepContext, Ticket,
 };
 use headwater_log::LogError;
 use headwater_record::{Batch, Offset, batches};
@@ -152,7 +152,7 @@ impl Driver {
                     turns.appends -= 1;
                     if let Err(refusal) = result {
                         tracing::warn!(%refusal, partition = self.partition.0, "an append to the groups topic was rejected");
-                        if refusal == replica::Refusal::StorageFull {
+                        if refusal == replica::Rejection::StorageFull {
                             let storage = parts.storage.clone();
                             drop(spawn_blocking(move || storage.make_room_for_groups()).await);
                         }
@@ -176,7 +176,7 @@ impl Driver {
         loop {
             tokio::select! {
                 question = self.questions.recv() => match question {
-                    Some(question) => drop(question.reply.send(Err(Refusal::NotCoordinator))),
+                    Some(question) => drop(question.reply.send(Err(Rejection::NotCoordinator))),
                     None => return ControlFlow::Break(()),
                 },
                 () = &mut pause => return ControlFlow::Continue(()),
@@ -191,7 +191,7 @@ struct Turns {
     parts: Arc<CoordinatorParts>,
     partition: Arc<PartitionHandle>,
     coordinator: Coordinator,
-    waiting: HashMap<Ticket, oneshot::Sender<Result<Answer, Refusal>>>,
+    waiting: HashMap<Ticket, oneshot::Sender<Result<Response, Rejection>>>,
     next_ticket: u64,
     appended: mpsc::UnboundedSender<StreamReply>,
     /// Number of appends in flight.
@@ -212,7 +212,7 @@ impl Turns {
     /// their behalf.
     fn give_up(&mut self, inputs: &mut Vec<Input>) {
         let gone = self.waiting.extract_if(|_, reply| reply.is_closed());
-        inputs.extend(gone.map(|(ticket, _)| Input::GivenUp(ticket)));
+        inputs.extend(gone.map(|(ticket, _)| Input::Cancelled(ticket)));
     }
 
     async fn turn(&mut self, inputs: Vec<Input>) {
@@ -222,16 +222,19 @@ impl Turns {
             other_bytes: self.memory.other_bytes(),
             is_restoring: self.groups.is_restoring.load(Ordering::Acquire),
         });
-        let outputs = self.coordinator.turn(&context(&self.parts), inputs);
+        let outputs = self.coordinator.step(&context(&self.parts), inputs);
         self.memory.set(self.coordinator.memory_bytes());
         for output in outputs {
             match output {
-                Output::Append { at, batch } => self.append(at, batch).await,
-                Output::Answer(ticket, answer) => self.answer(ticket, answer),
+                Output::Append {
+                    base_offset: at,
+                    batch,
+                } => self.append(at, batch).await,
+                Output::Response(ticket, answer) => self.answer(ticket, answer),
                 Output::Assigned { group, member, .. } => {
                     self.groups.attended.tell(group, member);
                 }
-                Output::MoveStart(start) => self.move_start(start),
+                Output::AdvanceLogStart(start) => self.move_start(start),
             }
         }
     }
@@ -246,7 +249,7 @@ impl Turns {
             acks: Acks::All,
             expected_offset: Some(at),
             order: None,
-            duplicate_if: DuplicateIf::SameBytes,
+            duplicate_match: DuplicateMatch::SameBytes,
             pipeline: PipelinePosition::Unknown,
         };
         let slot = StreamSlot { lane: 0, index: 0 };
@@ -256,12 +259,12 @@ impl Turns {
             .append(append, ReplyTo::new(route, Some(memory)));
     }
 
-    fn answer(&mut self, ticket: Ticket, answer: Result<Answer, Refusal>) {
+    fn answer(&mut self, ticket: Ticket, answer: Result<Response, Rejection>) {
         self.warn_if_out_of_memory(&answer);
         // Without a lease, another broker may already coordinate these groups.
-        let is_cut_off = context(&self.parts).cut_off;
+        let is_cut_off = context(&self.parts).lease_expired;
         let answer = answer.and_then(|answer| match is_cut_off {
-            true => Err(Refusal::NotCoordinator),
+            true => Err(Rejection::NotCoordinator),
             false => Ok(answer),
         });
         if let Some(reply) = self.waiting.remove(&ticket) {
@@ -270,11 +273,12 @@ impl Turns {
     }
 
     /// Kafka clients receive only an error code, so the remedy has to be in the log.
-    fn warn_if_out_of_memory(&mut self, response: &Result<Answer, Refusal>) {
-        let is_limit = |error: &&Refusal| matches!(error, Refusal::TooManyGroups { .. });
+    fn warn_if_out_of_memory(&mut self, response: &Result<Response, Rejection>) {
+        let is_limit = |error: &&Rejection| matches!(error, Rejection::TooManyGroups { .. });
         let error = match response {
             Ok(
-                Answer::Partitions(results) | Answer::Classic(classic::Answer::Committed(results)),
+                Response::Partitions(results)
+                | Response::Classic(classic::Response::Committed(results)),
             ) => results
                 .iter()
                 .filter_map(|result| result.as_ref().err())
@@ -307,22 +311,22 @@ impl Turns {
             self.appends -= 1;
         }
         for output in self.coordinator.abandon() {
-            if let Output::Answer(ticket, _) = output {
+            if let Output::Response(ticket, _) = output {
                 self.waiting
                     .remove(&ticket)
-                    .map(|reply| reply.send(Err(Refusal::NotCoordinator)));
+                    .map(|reply| reply.send(Err(Rejection::NotCoordinator)));
             }
         }
     }
 }
 
-fn context(parts: &CoordinatorParts) -> TurnContext {
+fn context(parts: &CoordinatorParts) -> StepContext {
     let now = parts.clock.now();
-    TurnContext {
+    StepContext {
         now,
         storage_full: parts.storage.is_full_for_groups(),
         wall_clock_suspect: parts.clock.is_suspect(),
-        cut_off: !parts.session.has_lease(now.monotonic_ms),
+        lease_expired: !parts.session.has_lease(now.monotonic_ms),
         within_grace: parts.session.is_within_grace(now.monotonic_ms),
     }
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
-use headwater_core::group::{Answer, GroupDescription, GroupKey, Input};
+use headwater_core::group::{GroupDescription, GroupKey, Input, Response};
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
@@ -68,7 +68,7 @@ async fn all(coordinators: &Groups) -> Vec<GroupDescription> {
                 max: GROUPS_PER_LOOK,
             };
             let listed = coordinators.ask_partition(PartitionIdx(partition), input);
-            let Ok(Answer::Groups(some)) = listed.await else {
+            let Ok(Response::Groups(some)) = listed.await else {
                 break;
             };
             let is_last = some.len() < GROUPS_PER_LOOK;

@@ -1,6 +1,6 @@
 //! The message type of a coordinator's task.
 
-use headwater_core::group::{Answer, Input, Refusal};
+use headwater_core::group::{Input, Rejection, Response};
 use headwater_core::replica::Ticket;
 use tokio::sync::oneshot;
 
@@ -8,5 +8,5 @@ use tokio::sync::oneshot;
 pub(super) struct Question {
     /// Builds the input from the ticket that the driver assigns.
     pub(super) input: Box<dyn FnOnce(Ticket) -> Input + Send>,
-    pub(super) reply: oneshot::Sender<Result<Answer, Refusal>>,
+    pub(super) reply: oneshot::Sender<Result<Response, Rejection>>,
 }

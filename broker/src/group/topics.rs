@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use headwater_core::group::{TopicShape, Topology};
+use headwater_core::group::{TopicInfo, Topology};
 use headwater_core::metadata::Image;
 use parking_lot::Mutex;
 
@@ -17,7 +17,7 @@ impl Topics {
         if newest.0 < revision {
             let topics = image.topics().map(|topic| {
                 let (id, partitions) = (topic.id, topic.partitions.len() as u32);
-                (topic.name.clone(), TopicShape { id, partitions })
+                (topic.name.clone(), TopicInfo { id, partitions })
             });
             *newest = (revision, Arc::new(Topology::new(topics)));
         }

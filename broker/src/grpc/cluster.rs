@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use futures::Stream;
-use headwater_core::metadata::{Duty, Image};
+use headwater_core::metadata::{AdminState, Image};
 use headwater_core::placement::Operation;
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_server::ClusterService;
@@ -234,10 +234,10 @@ fn brokers(broker: &Broker, image: &Image) -> Vec<v1::Broker> {
                 true => v1::BrokerState::Fenced.into(),
                 false => v1::BrokerState::Live.into(),
             },
-            duty: match registered.duty {
-                Duty::Full => v1::BrokerDuty::Full.into(),
-                Duty::Drained => v1::BrokerDuty::Drained.into(),
-                Duty::Leaving => v1::BrokerDuty::Leaving.into(),
+            duty: match registered.admin_state {
+                AdminState::Active => v1::BrokerDuty::Full.into(),
+                AdminState::Drained => v1::BrokerDuty::Drained.into(),
+                AdminState::Leaving => v1::BrokerDuty::Leaving.into(),
             },
             replicas: registered.replicas as i32,
             rack: registered.rack.clone(),

@@ -257,7 +257,7 @@ fn group_to_wire(group: &GroupSummary) -> v1::Group {
         assignor: assignor.into(),
         empty_since_ms: group.empty_since_ms,
         protocol: group
-            .agreed
+            .classic_protocol
             .as_ref()
             .map_or_else(String::new, |agreed| agreed.protocol.clone()),
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{Broker, Command, Duty, Image};
+use headwater_core::metadata::{AdminState, Broker, Command, Image};
 use headwater_core::placement::Operation;
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::change_members_request::Change;
@@ -93,7 +93,7 @@ fn members(image: &Image, quorum_leader: Option<BrokerId>) -> v1::GetMembersResp
         storage_id: broker.storage.to_string(),
         rack: broker.rack.clone(),
         fenced: broker.fenced,
-        leaving: broker.duty == Duty::Leaving,
+        leaving: broker.admin_state == AdminState::Leaving,
         assigned: assigned.contains(&broker.id),
     };
     v1::GetMembersResponse {

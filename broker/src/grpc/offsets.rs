@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_core::group::{Answer, Caller, CommittedOffset, GroupKey, Request};
+use headwater_core::group::{Caller, CommittedOffset, GroupKey, Request, Response};
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use headwater_record::Offset;
@@ -84,10 +84,10 @@ pub(super) async fn commit(
         return Ok(answers);
     }
     let request = Request::Commit {
-        by,
+        caller: by,
         offsets: committed,
     };
-    let Answer::Partitions(results) = broker.ask_group(principal, group, request).await? else {
+    let Response::Partitions(results) = broker.ask_group(principal, group, request).await? else {
         unreachable!("a commit returns a result for each partition");
     };
     for (place, result) in places.into_iter().zip(results) {

@@ -92,7 +92,7 @@ impl Service {
             let message = "records missing on this replica will be lost; set this field to confirm";
             return Err(BrokerError::invalid("accept_loss", message));
         }
-        let operation = Operation::LeadWithLoss {
+        let operation = Operation::ElectUncleanLeader {
             partition: self.partition(&principal, &request.topic, request.partition)?,
             broker: named("broker_id", request.broker_id)?,
         };

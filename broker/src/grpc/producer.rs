@@ -1,7 +1,7 @@
 //! `ProducerService`.
 
 use futures::stream::Empty;
-use headwater_core::replica::{Acks, DuplicateIf, Outcome, PipelinePosition};
+use headwater_core::replica::{Acks, DuplicateMatch, Outcome, PipelinePosition};
 use headwater_proto::v1;
 use headwater_proto::v1::producer_service_server::ProducerService;
 use tonic::{Request, Response, Status, Streaming};
@@ -40,7 +40,7 @@ impl ProducerService for Service {
                 acks,
                 expected_offset,
                 order: None,
-                duplicate_if: DuplicateIf::SameBytes,
+                duplicate_if: DuplicateMatch::SameBytes,
                 pipeline: PipelinePosition::Unknown,
             };
             vec![self.broker.produce(request).await]

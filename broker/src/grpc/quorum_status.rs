@@ -100,8 +100,8 @@ impl Service {
         v1::GetQuorumResponse {
             leader: quorum.leader.map_or(-1, |leader| leader.0 as i32),
             term: quorum.term as i64,
-            voters: ids(quorum.voters.present),
-            former_voters: ids(quorum.voters.former),
+            voters: ids(quorum.voters.current),
+            former_voters: ids(quorum.voters.outgoing),
             view_of: Some(own.0 as i32),
             in_quorum: Some(self.broker.in_quorum()),
             progress: progress.into_iter().map(to_wire).collect(),

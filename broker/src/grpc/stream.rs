@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use futures::Stream;
 use headwater_core::replica::{
-    Acks, DuplicateIf, Order, OrderStream, Outcome, PipelinePosition, Refusal,
+    Acks, DuplicateMatch, Order, OrderStream, Outcome, PipelinePosition, Rejection,
 };
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
@@ -351,11 +351,14 @@ impl Reader {
         &self,
         topic: &str,
         batch: v1::ProduceStreamBatch,
-    ) -> Result<(Batch, DuplicateIf), BrokerError> {
+    ) -> Result<(Batch, DuplicateMatch), BrokerError> {
         match (batch.batch.is_empty(), batch.records.is_empty()) {
             (false, true) => {
                 let batch = self.broker.verify(batch.batch)?;
-                Ok((self.broker.validate(batch).await?, DuplicateIf::SameBytes))
+                Ok((
+                    self.broker.validate(batch).await?,
+                    DuplicateMatch::SameBytes,
+                ))
             }
             (true, false) => {
                 let producer = convert::producer(batch.producer, batch.base_sequence)?;
@@ -384,7 +387,7 @@ impl Reader {
         // Wakes the response stream. The actual result is already in the queue.
         drop(self.replies.send(StreamReply {
             slot,
-            result: Err(Refusal::OrderBroken),
+            result: Err(Rejection::OrderBroken),
         }));
     }
 

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use headwater_core::metadata::{Refused, Topic};
+use headwater_core::metadata::{Rejected, Topic};
 use headwater_core::names::TopicName;
 use headwater_kafka::Str;
 use headwater_kafka::messages::create_partitions::{
@@ -107,7 +107,7 @@ fn new_name(
         Resource::Topic(&name),
     )?;
     if let Some(topic) = image.topic(&name) {
-        return Err(Refused::TopicExists { name, id: topic.id }.into());
+        return Err(Rejected::TopicExists { name, id: topic.id }.into());
     }
     match similar
         .get(&given.replace('.', "_"))

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use headwater_core::group::{CommittedOffset, Progress, Refusal};
+use headwater_core::group::{CommittedOffset, Progress, Rejection};
 use headwater_core::ids::TopicId;
 use headwater_core::metadata::Image;
 use headwater_kafka::messages::offset_commit::{
@@ -91,7 +91,7 @@ async fn store(
     version: i16,
     request: &OffsetCommitRequest,
     offsets: Vec<(PartitionKey, CommittedOffset)>,
-) -> Result<Vec<Result<(), Refusal>>, i16> {
+) -> Result<Vec<Result<(), Rejection>>, i16> {
     let (broker, principal) = (&caller.broker, &caller.principal);
     let to_code = |error: BrokerError| coordinator_code(caller, &error);
     let group = caller.group(&request.group_id).map_err(to_code)?;
@@ -153,9 +153,9 @@ impl<T> Judged<T> {
     fn codes(
         self,
         caller: &Caller,
-        results: Result<Vec<Result<(), Refusal>>, i16>,
+        results: Result<Vec<Result<(), Rejection>>, i16>,
     ) -> impl Iterator<Item = i16> + use<T> {
-        let code = |result: Result<(), Refusal>| {
+        let code = |result: Result<(), Rejection>| {
             result
                 .err()
                 .map_or(0, |refusal| coordinator_code(caller, &refusal.into()))
@@ -316,8 +316,8 @@ async fn progress(
             Progress::Committed(committed) => known.insert(key, committed),
             // Otherwise a consumer that starts at the log end would skip the records written before
             // it discovered the partition.
-            Progress::Added => known.insert(key, log_start(caller, &image, key).await),
-            Progress::Nowhere => None,
+            Progress::NewPartition => known.insert(key, log_start(caller, &image, key).await),
+            Progress::NoOffset => None,
         };
     }
     let topics = match topics {

@@ -1,7 +1,7 @@
 //! Maps the broker's error reasons to Kafka's error codes. Each code is chosen for how clients
 //! react to it.
 
-use headwater_core::group::Refusal;
+use headwater_core::group::Rejection;
 use headwater_core::reason::Reason;
 use headwater_kafka::{ErrorCode, Str};
 use headwater_record::{Compression, RecordError};
@@ -146,12 +146,12 @@ fn of_field(error: &BrokerError) -> ErrorCode {
 }
 
 /// Returns the group-specific code for a rejection whose reason is shared with other errors.
-fn of_group(refusal: &Refusal) -> Option<ErrorCode> {
+fn of_group(refusal: &Rejection) -> Option<ErrorCode> {
     match refusal {
-        Refusal::Timeout { .. } => Some(ErrorCode::InvalidSessionTimeout),
-        Refusal::NoProtocol => Some(ErrorCode::InconsistentGroupProtocol),
-        Refusal::TooManyMembers { .. } => Some(ErrorCode::GroupMaxSizeReached),
-        Refusal::MetadataTooLong { .. } => Some(ErrorCode::OffsetMetadataTooLarge),
+        Rejection::InvalidTimeout { .. } => Some(ErrorCode::InvalidSessionTimeout),
+        Rejection::NoProtocol => Some(ErrorCode::InconsistentGroupProtocol),
+        Rejection::TooManyMembers { .. } => Some(ErrorCode::GroupMaxSizeReached),
+        Rejection::MetadataTooLong { .. } => Some(ErrorCode::OffsetMetadataTooLarge),
         _ => None,
     }
 }

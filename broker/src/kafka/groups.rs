@@ -148,7 +148,7 @@ fn assignor(assignor: Assignor) -> &'static str {
 
 /// Empty for a group that only stores offsets, which Kafka's tools call a simple consumer group.
 fn protocol_type(group: &GroupSummary) -> &str {
-    match &group.agreed {
+    match &group.classic_protocol {
         Some(agreed) => &agreed.protocol_type,
         None if group.kind == GroupKind::Consumer && group.members == 0 => "",
         None => CONSUMER,
@@ -254,7 +254,7 @@ fn described_group(caller: &Caller, group_id: Str, group: GroupDescription) -> D
                 .filter(|_| is_stable)
                 .map_or_else(Bytes::new, |classic| classic.metadata),
         });
-    let protocol_data = match &group.summary.agreed {
+    let protocol_data = match &group.summary.classic_protocol {
         _ if !is_stable => "",
         Some(agreed) => &agreed.protocol,
         None => assignor(group.summary.assignor),

@@ -1,9 +1,9 @@
 //! Group membership: `JoinGroup`, `SyncGroup`, `Heartbeat` and `LeaveGroup`.
 
 use headwater_core::group::classic::{
-    Assigned, Join, Joined, Leaver, Protocol, Sync, check_session_timeout,
+    Join, Joined, LeavingMember, MemberAssignment, Protocol, Sync, check_session_timeout,
 };
-use headwater_core::group::{Client, Refusal, Subscription, SubscriptionError};
+use headwater_core::group::{Client, Rejection, Subscription, SubscriptionError};
 use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::Image;
 use headwater_kafka::messages::consumer_protocol_assignment::ConsumerProtocolAssignment;
@@ -114,11 +114,11 @@ fn read_join(
         protocol_type: request.protocol_type.to_string(),
         subscription: match protocols.first().filter(|_| is_consumer) {
             Some(protocol) => subscription(caller, protocol),
-            None => Subscription::of_topics(Vec::new()),
+            None => Subscription::from_topics(Vec::new()),
         }
         .map_err(|error| BrokerError::invalid("protocols.metadata", error.to_string()))?,
         protocols,
-        id_first: header.version >= ID_FIRST_SINCE && instance.is_none(),
+        require_known_member_id: header.version >= ID_FIRST_SINCE && instance.is_none(),
         can_skip_assignment: header.version >= SKIP_SINCE,
         instance,
     })
@@ -133,7 +133,7 @@ fn subscription(caller: &Caller, protocol: &Protocol) -> Result<Subscription, Su
         .iter()
         .filter_map(|name| names::meant(caller, &image, name).ok())
         .filter(|name| image.can_store(name));
-    Subscription::of_topics(topics.collect())
+    Subscription::from_topics(topics.collect())
 }
 
 fn in_generation(joined: Joined) -> JoinGroupResponse {
@@ -166,7 +166,7 @@ pub(super) async fn sync(
     let synced = async {
         let names_protocol = request.protocol_type.is_some() && request.protocol_name.is_some();
         if version >= SYNC_PROTOCOL_SINCE && !names_protocol {
-            return Err(Refusal::NoProtocol.into());
+            return Err(Rejection::NoProtocol.into());
         }
         let group = caller.named_group(&request.group_id)?;
         let by = member(
@@ -177,14 +177,14 @@ pub(super) async fn sync(
         let image = caller.broker.image();
         let mut assignments = Vec::with_capacity(request.assignments.len());
         for assignment in request.assignments {
-            let assigned = Assigned {
+            let assigned = MemberAssignment {
                 partitions: partitions(caller, &image, &assignment.assignment),
                 bytes: assignment.assignment,
             };
             assignments.push((member_id(&assignment.member_id), assigned));
         }
         let sync = Sync {
-            by,
+            caller: by,
             protocol_type: request.protocol_type.map(|text| text.to_string()),
             protocol: request.protocol_name.map(|text| text.to_string()),
             assignments,
@@ -278,7 +278,7 @@ pub(super) async fn leave(
             };
         }
     };
-    let code = |result: Result<(), Refusal>| {
+    let code = |result: Result<(), Rejection>| {
         result
             .err()
             .map_or(0, |refusal| coordinator_code(caller, &refusal.into()))
@@ -301,11 +301,11 @@ pub(super) async fn leave(
     }
 }
 
-fn leaver(identity: &MemberIdentity) -> Leaver {
+fn leaver(identity: &MemberIdentity) -> LeavingMember {
     let instance = identity.group_instance_id.as_deref().map(instance_id);
     match (&*identity.member_id, instance) {
-        ("", Some(instance)) => Leaver::Instance(instance),
-        (id, instance) => Leaver::Member {
+        ("", Some(instance)) => LeavingMember::Instance(instance),
+        (id, instance) => LeavingMember::Member {
             id: member_id(id),
             instance,
         },

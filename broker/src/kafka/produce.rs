@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use futures::future::join_all;
-use headwater_core::replica::{Acks, DuplicateIf, Outcome, PipelinePosition, Refusal};
+use headwater_core::replica::{Acks, DuplicateMatch, Outcome, PipelinePosition, Rejection};
 use headwater_kafka::messages::produce::{
     PartitionProduceData, PartitionProduceResponse, TopicProduceResponse,
 };
@@ -28,7 +28,7 @@ struct Appending {
     partition: Route,
     records: u32,
     bytes: usize,
-    outcome: oneshot::Receiver<Result<Outcome, Refusal>>,
+    outcome: oneshot::Receiver<Result<Outcome, Rejection>>,
 }
 
 /// Validates and submits all batches, so that those of the next request are ordered after them. The
@@ -159,7 +159,7 @@ async fn begin(
         expected_offset: None,
         order: None,
         // KafkaJS restamps the timestamps of a batch that it resends.
-        duplicate_if: DuplicateIf::SameSequences,
+        duplicate_if: DuplicateMatch::SameSequences,
         pipeline,
     };
     let held = held.expect("the split is at most the available permits");
@@ -192,7 +192,7 @@ async fn end(
         Err(error) => return refused(error),
     };
     let outcome = appending.outcome.await;
-    let outcome = outcome.unwrap_or(Err(Refusal::OutcomeUnknown));
+    let outcome = outcome.unwrap_or(Err(Rejection::OutcomeUnknown));
     let outcome = outcome.map_err(|refusal| BrokerError::Refused {
         topic: appending.partition.topic().to_string(),
         partition: appending.partition.key().index,

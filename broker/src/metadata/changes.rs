@@ -85,7 +85,7 @@ impl Changes {
                 (
                     broker.peer(),
                     broker.fenced,
-                    broker.duty,
+                    broker.admin_state,
                     broker.addresses.clone(),
                 )
             };
@@ -110,9 +110,9 @@ impl Changes {
         if since == 0 || revision <= since + 1 {
             return Vec::new();
         }
-        let known: BTreeSet<TopicId> = before.tombstones().map(|(id, _)| id).collect();
+        let known: BTreeSet<TopicId> = before.deleted_topics().map(|(id, _)| id).collect();
         let is_deleted = |id| self.deleted.iter().any(|(deleted, _)| *deleted == id);
-        let unconfirmed = after.tombstones();
+        let unconfirmed = after.deleted_topics();
         unconfirmed
             .filter(|(id, gone)| gone.brokers.contains(own) && !known.contains(id))
             .map(|(id, _)| id)

@@ -159,7 +159,7 @@ impl Driver {
         let level = REPLICAS_LEVEL;
         alone.propose(Command::RaiseFeatureLevel { level })?;
         let own = alone.propose(founding.own.clone())?.broker;
-        let quorum = Quorum::found(founding.disk.clone(), alone, own)?;
+        let quorum = Quorum::bootstrap(founding.disk.clone(), alone, own)?;
         tracing::info!(%own, "another broker is joining; a quorum manages the metadata from now on");
         let member = Member::new(quorum, founding.parts.clone());
         self.backend = Backend::Quorum(Box::new(member));

@@ -9,7 +9,7 @@ pub async fn run(proposals: &InSyncProposals, metadata: &MetadataHandle) {
         let change = proposals.next(metadata.own()).await;
         match metadata.propose(change).await {
             Ok(judged) => {
-                for (key, refused) in judged.refused {
+                for (key, refused) in judged.rejected {
                     tracing::debug!(?key, %refused, "an ISR change was rejected");
                 }
             }

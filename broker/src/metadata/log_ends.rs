@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use headwater_core::ids::TopicId;
 use headwater_core::limits::LOG_ENDS_PER_COMMAND_MAX;
-use headwater_core::metadata::{Command, Image, TellLogEnds};
+use headwater_core::metadata::{Command, Image, ReportLogEnds};
 use headwater_log::PartitionKey;
 use tokio::time::timeout;
 
@@ -74,7 +74,7 @@ async fn tell(
             ends.push((key, end));
         }
     }
-    let told = Command::TellLogEnds(TellLogEnds {
+    let told = Command::ReportLogEnds(ReportLogEnds {
         broker: own.peer(),
         ends,
     });

@@ -87,7 +87,7 @@ impl Member {
 
     /// Queues a command of this broker.
     pub(super) fn propose(&mut self, command: &Command, reply: Reply) {
-        match EncodedCommand::of(command, self.quorum.image()) {
+        match EncodedCommand::encode(command, self.quorum.image()) {
             Ok(command) => self.underway.add(self.now_ms(), command, reply),
             Err(refused) => drop(reply.send(Err(refused.into()))),
         }
@@ -131,7 +131,7 @@ impl Member {
             .last_leader
             .take_if(|(_, seen_ms)| now_ms.saturating_sub(*seen_ms) >= QUORUM_SESSION_MS)
         {
-            let voters: Vec<u32> = status.voters.present.iter().map(|id| id.0).collect();
+            let voters: Vec<u32> = status.voters.current.iter().map(|id| id.0).collect();
             tracing::warn!(
                 %last_leader,
                 term = status.term,
@@ -147,7 +147,7 @@ impl Member {
         let context = self.context();
         let mut inputs = std::mem::take(&mut self.inputs);
         inputs.extend(self.underway.proposals());
-        for output in self.quorum.turn(&context, inputs)? {
+        for output in self.quorum.step(&context, inputs)? {
             self.carry_out(output);
         }
         let status = self.quorum.status(&context);
@@ -159,7 +159,7 @@ impl Member {
                 != (status.term, status.leader, &status.voters);
             if is_news {
                 let leader = status.leader.map(tracing::field::display);
-                let voters = &status.voters.present;
+                let voters = &status.voters.current;
                 tracing::info!(
                     leader,
                     term = status.term,
@@ -182,7 +182,10 @@ impl Member {
     fn carry_out(&mut self, output: Output) {
         match output {
             Output::Send { to, message } => self.post(Parcel::Message { to, message }),
-            Output::Placed { ticket, at } => match self.placing.remove(&ticket) {
+            Output::Appended {
+                ticket,
+                position: at,
+            } => match self.placing.remove(&ticket) {
                 Some(reply) => _ = reply.send(Some(at)),
                 None => self.underway.placed(ticket, at),
             },
@@ -197,7 +200,10 @@ impl Member {
                     });
                 }
             }
-            Output::Decided { at, result } => self.underway.decided(at, result),
+            Output::Committed {
+                position: at,
+                result,
+            } => self.underway.decided(at, result),
         }
     }
 

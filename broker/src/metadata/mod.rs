@@ -22,8 +22,8 @@ use bytes::Bytes;
 use headwater_core::ids::{BrokerId, ClusterId, ProducerId};
 use headwater_core::limits::PRODUCER_ID_BLOCK;
 use headwater_core::metadata::{
-    AllocateProducerIds, Answered, Applied, Command, EncodedCommand, Image, InitNamedProducer,
-    LocalBackend, RegisterBroker, WireError,
+    AllocateProducerIds, Applied, Command, EncodedCommand, Image, InitNamedProducer, LocalBackend,
+    RegisterBroker, TypedCommand, WireError,
 };
 use headwater_core::names::ProducerName;
 use headwater_core::quorum::{Input, Message, Position, Quorum, Status, Voters};
@@ -167,8 +167,8 @@ impl MetadataHandle {
         let is_alone = matches!(decider, Decider::Alone(_));
         let (status, quorum) = watch::channel(Status {
             leader: is_alone.then_some(own),
-            informed_ms: is_alone.then_some(u64::MAX),
-            voters: Voters::alone(own),
+            fresh_as_of_ms: is_alone.then_some(u64::MAX),
+            voters: Voters::single(own),
             ..Status::default()
         });
         let (post, parcels) = mpsc::unbounded_channel();
@@ -273,7 +273,7 @@ impl MetadataHandle {
     pub fn leadership(&self) -> Leadership {
         let status = self.quorum.borrow();
         Leadership {
-            confirmed_ms: status.informed_ms.unwrap_or(0),
+            confirmed_ms: status.fresh_as_of_ms.unwrap_or(0),
             is_quorum_leader: status.leader == Some(self.own),
         }
     }
@@ -305,21 +305,21 @@ impl MetadataHandle {
     }
 
     /// Proposes a command. On success it is durable and in the image.
-    pub async fn propose<C: Answered>(&self, command: C) -> Result<C::Answer, BrokerError> {
+    pub async fn propose<C: TypedCommand>(&self, command: C) -> Result<C::Response, BrokerError> {
         let answer = send(&self.proposals, command.into()).await;
         let applied = answer.unwrap_or_else(|_| {
             let reason = self.failure.reason();
             Err(reason.map_or(BrokerError::Draining, BrokerError::StorageFailed))
         })?;
-        Ok(C::answer(applied))
+        Ok(C::response(applied))
     }
 
     /// Like `propose`, for an idempotent command. An unknown outcome is reported as a retryable
     /// error.
-    pub async fn propose_repeatable<C: Answered>(
+    pub async fn propose_repeatable<C: TypedCommand>(
         &self,
         command: C,
-    ) -> Result<C::Answer, BrokerError> {
+    ) -> Result<C::Response, BrokerError> {
         self.propose(command).await.map_err(|error| match error {
             BrokerError::CommandUnknown => BrokerError::NoQuorum,
             error => error,

@@ -279,13 +279,13 @@ impl Reconciler {
     }
 
     fn replica_config(&self, topic: &Topic) -> ReplicaConfig {
-        let effective = self.image.effective(topic, &self.defaults);
-        let (retention_ms, retention_bytes) = effective.kept();
+        let effective = self.image.effective_config(topic, &self.defaults);
+        let (retention_ms, retention_bytes) = effective.retention_limits();
         ReplicaConfig {
             durability: effective.durability,
             message_bytes_max: effective.message_bytes_max as usize,
             timestamp_ahead_ms_max: effective.timestamp_ahead_ms_max,
-            timestamp_behind_ms_max: topic.config.kafka.timestamp_behind_ms_max(),
+            timestamp_age_ms_max: topic.config.kafka.timestamp_age_ms_max(),
             min_in_sync: effective.min_in_sync_replicas as usize,
             background_sync_ms: self.background_sync_ms,
             uses_reserve: self.image.groups_topic() == Some(topic.id),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{Applied, EncodedCommand, Refused};
+use headwater_core::metadata::{Applied, EncodedCommand, Rejected};
 use headwater_core::quorum::{Input, Position};
 use headwater_core::replica::Ticket;
 
@@ -31,7 +31,7 @@ pub(super) struct Underway {
     answers: Vec<(Reply, Decision)>,
     /// Recent decisions. An entry can be applied here before this broker learns that it is its own
     /// command.
-    decided: VecDeque<(Position, Result<Applied, Refused>)>,
+    decided: VecDeque<(Position, Result<Applied, Rejected>)>,
 }
 
 struct Waiting {
@@ -119,7 +119,7 @@ impl Underway {
 
     /// Handles a committed entry. Commands that an earlier term appended at or after this index are
     /// lost, and are proposed again.
-    pub(super) fn decided(&mut self, at: Position, result: Option<Result<Applied, Refused>>) {
+    pub(super) fn decided(&mut self, at: Position, result: Option<Result<Applied, Rejected>>) {
         let mut own = None;
         for (&ticket, waiting) in &mut self.commands {
             match waiting.state {
@@ -187,7 +187,7 @@ mod tests {
     fn asked(underway: &mut Underway) -> (Ticket, Answer) {
         let (reply, answer) = oneshot::channel();
         let command = Command::from(AllocateProducerIds { count: 1 });
-        let command = EncodedCommand::of(&command, &Image::default()).unwrap();
+        let command = EncodedCommand::encode(&command, &Image::default()).unwrap();
         underway.add(0, command, reply);
         (ticket(underway), answer)
     }
@@ -203,10 +203,10 @@ mod tests {
     fn a_decision_that_was_made_first_is_found() {
         let mut underway = Underway::default();
         let (ticket, mut answer) = asked(&mut underway);
-        underway.decided(at(2, 9), Some(Ok(Applied::Nothing)));
+        underway.decided(at(2, 9), Some(Ok(Applied::NoChange)));
         underway.forwarded(ticket, Forwarded::Placed(at(2, 9)));
         underway.answer();
-        assert_eq!(answer.try_recv().unwrap().unwrap(), Applied::Nothing);
+        assert_eq!(answer.try_recv().unwrap().unwrap(), Applied::NoChange);
     }
 
     #[test]
@@ -214,7 +214,7 @@ mod tests {
         let mut underway = Underway::default();
         let (first, mut answer) = asked(&mut underway);
         underway.placed(first, at(2, 9));
-        underway.decided(at(2, 8), Some(Ok(Applied::Nothing)));
+        underway.decided(at(2, 8), Some(Ok(Applied::NoChange)));
         assert!(underway.proposals().is_empty(), "it may still be committed");
         underway.decided(at(3, 9), None);
         assert_eq!(ticket(&mut underway), first);

@@ -74,7 +74,7 @@ impl ClusterMetrics {
         let fenced = image.brokers().filter(|broker| broker.fenced);
         self.brokers_fenced.set(fenced.count() as i64);
         self.quorum_has_leader.set(quorum.leader.is_some().into());
-        self.quorum_voters.set(quorum.voters.present.len() as i64);
+        self.quorum_voters.set(quorum.voters.current.len() as i64);
         self.quorum_term.set(quorum.term as i64);
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use headwater_core::metadata::LogEnd;
 #[cfg(test)]
 use headwater_core::replica::Acks;
-use headwater_core::replica::{Append, Input, Outcome, Refusal, Replica, TierView};
+use headwater_core::replica::{Append, Input, Outcome, Rejection, Replica, TierView};
 use headwater_log::{ActiveProducer, LogError, PartitionKey, SegmentContext};
 use headwater_record::Offset;
 use tokio::sync::oneshot;
@@ -44,13 +44,13 @@ impl PartitionHandle {
     }
 
     /// Advances the log start offset to `before`, or to the high watermark if it is `None`.
-    pub async fn delete_records(&self, before: Option<Offset>) -> Result<Outcome, Refusal> {
+    pub async fn delete_records(&self, before: Option<Offset>) -> Result<Outcome, Rejection> {
         let (sender, answer) = oneshot::channel();
         let reply = ReplyTo::new(ReplyRoute::Call(sender), None);
         let key = self.key;
         self.mailbox
             .send(Message::DeleteRecords { key, before, reply });
-        answer.await.unwrap_or(Err(Refusal::OutcomeUnknown))
+        answer.await.unwrap_or(Err(Rejection::OutcomeUnknown))
     }
 
     /// Returns the tier's view of the log, or `None` once the partition is closed.
@@ -99,7 +99,7 @@ impl PartitionHandle {
 #[cfg(test)]
 impl PartitionHandle {
     /// Appends a record of 10,000 bytes and blocks for the outcome.
-    pub(crate) fn append_one(&self) -> Result<Outcome, Refusal> {
+    pub(crate) fn append_one(&self) -> Result<Outcome, Rejection> {
         let outcome = self.start_append(Acks::Leader, 10_000);
         outcome.blocking_recv().unwrap()
     }
@@ -109,8 +109,8 @@ impl PartitionHandle {
         &self,
         acks: Acks,
         bytes: usize,
-    ) -> oneshot::Receiver<Result<Outcome, Refusal>> {
-        use headwater_core::replica::{DuplicateIf, PipelinePosition, Ticket};
+    ) -> oneshot::Receiver<Result<Outcome, Rejection>> {
+        use headwater_core::replica::{DuplicateMatch, PipelinePosition, Ticket};
         use headwater_record::{BatchBuilder, Compression, Record};
 
         let mut builder = BatchBuilder::new(Compression::None);
@@ -126,7 +126,7 @@ impl PartitionHandle {
             acks,
             expected_offset: None,
             order: None,
-            duplicate_if: DuplicateIf::SameBytes,
+            duplicate_match: DuplicateMatch::SameBytes,
             pipeline: PipelinePosition::Unknown,
         };
         let (sender, outcome) = oneshot::channel();

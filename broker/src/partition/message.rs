@@ -97,7 +97,11 @@ pub struct Tiered {
 
 impl From<Tiered> for Input {
     fn from(Tiered { start, end, eager }: Tiered) -> Input {
-        Input::Tiered { start, end, eager }
+        Input::Tiered {
+            start,
+            end,
+            eager_local_deletion: eager,
+        }
     }
 }
 

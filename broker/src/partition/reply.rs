@@ -1,6 +1,6 @@
 //! Reply channels for the outcomes of requests.
 
-use headwater_core::replica::{Outcome, Refusal};
+use headwater_core::replica::{Outcome, Rejection};
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
 /// The reply channel of a request, which holds its memory until the outcome is sent. If dropped
@@ -13,7 +13,7 @@ pub struct ReplyTo {
 /// The destination of an outcome.
 pub enum ReplyRoute {
     /// A single waiting call.
-    Call(oneshot::Sender<Result<Outcome, Refusal>>),
+    Call(oneshot::Sender<Result<Outcome, Rejection>>),
     /// A stream of batches.
     Stream(mpsc::UnboundedSender<StreamReply>, StreamSlot),
 }
@@ -30,7 +30,7 @@ pub struct StreamSlot {
 /// The outcome of one batch of a stream.
 pub struct StreamReply {
     pub slot: StreamSlot,
-    pub result: Result<Outcome, Refusal>,
+    pub result: Result<Outcome, Rejection>,
 }
 
 impl ReplyTo {
@@ -43,11 +43,11 @@ impl ReplyTo {
     }
 
     /// Sends the outcome. A closed receiver is ignored.
-    pub fn send(mut self, result: Result<Outcome, Refusal>) {
+    pub fn send(mut self, result: Result<Outcome, Rejection>) {
         self.deliver(result);
     }
 
-    fn deliver(&mut self, result: Result<Outcome, Refusal>) {
+    fn deliver(&mut self, result: Result<Outcome, Rejection>) {
         match self.route.take() {
             Some(ReplyRoute::Call(sender)) => drop(sender.send(result)),
             Some(ReplyRoute::Stream(sender, slot)) => {
@@ -60,6 +60,6 @@ impl ReplyTo {
 
 impl Drop for ReplyTo {
     fn drop(&mut self) {
-        self.deliver(Err(Refusal::OutcomeUnknown));
+        self.deliver(Err(Rejection::OutcomeUnknown));
     }
 }

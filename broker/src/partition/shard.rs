@@ -15,7 +15,9 @@ use std::collections::HashMap;
 use std::sync::{Arc, mpsc};
 use std::time::Instant;
 
-use headwater_core::replica::{Fetch, Input, Output, Peer, Refusal, Replica, Ticket, TurnContext};
+use headwater_core::replica::{
+    Fetch, Input, Output, Peer, Rejection, Replica, StepContext, Ticket,
+};
 use headwater_core::role::Role;
 use headwater_log::{LogError, PartitionKey};
 use tokio::sync::oneshot;
@@ -172,14 +174,14 @@ impl Shard {
                 reply,
             } => {
                 if stop.is_some() || !self.slots.contains_key(&key) {
-                    return reply.send(Err(Refusal::NotLeader));
+                    return reply.send(Err(Rejection::NotLeader));
                 }
                 append.ticket = self.ticket(reply);
                 self.push(key, Input::Append(append));
             }
             Message::DeleteRecords { key, before, reply } => {
                 if stop.is_some() || !self.slots.contains_key(&key) {
-                    return reply.send(Err(Refusal::NotLeader));
+                    return reply.send(Err(Rejection::NotLeader));
                 }
                 let ticket = self.ticket(reply);
                 self.push(key, Input::DeleteRecords { ticket, before });
@@ -219,13 +221,13 @@ impl Shard {
         }
     }
 
-    fn context(&self) -> TurnContext {
+    fn context(&self) -> StepContext {
         let now = self.env.clock.now();
-        TurnContext {
+        StepContext {
             now,
             storage_full: self.env.storage.is_full(),
             wall_clock_suspect: self.env.clock.is_suspect(),
-            cut_off: !self.env.session.has_lease(now.monotonic_ms),
+            lease_expired: !self.env.session.has_lease(now.monotonic_ms),
             within_grace: self.env.session.is_within_grace(now.monotonic_ms),
         }
     }
@@ -242,7 +244,7 @@ impl Shard {
             let inbox = std::mem::take(&mut slot.inbox);
             let appends = inbox.iter().any(|input| matches!(input, Input::Append(_)));
             let started = Instant::now();
-            let outputs = slot.replica.turn(&context, inbox);
+            let outputs = slot.replica.step(&context, inbox);
             if appends {
                 self.env.metrics.observe_append(started.elapsed());
             }
@@ -260,9 +262,9 @@ impl Shard {
                 }
             }
             Output::NeedSync => self.want_sync(key),
-            Output::BeginEpoch(job) => self.round.epochs.push(job),
+            Output::StartEpoch(job) => self.round.epochs.push(job),
             Output::MoveStart(job) => self.round.starts.push(job),
-            Output::Published => self.publish(key),
+            Output::Publish => self.publish(key),
             Output::NeedReclaim => self.reclaim.push(key),
             Output::StorageFailed(error) => self.env.storage.fail(&error),
             Output::Fetch(fetch) => {
@@ -273,7 +275,7 @@ impl Shard {
             }
             Output::NeedTruncate => self.cuts.push(key),
             Output::ChangeInSync(proposed) => {
-                if let Some(Peer { broker, .. }) = proposed.resigns_for {
+                if let Some(Peer { broker, .. }) = proposed.resign_in_favor_of {
                     tracing::warn!(?key, follower = %broker, "resigning: a follower holds records that this leader lacks");
                 }
                 self.env.in_sync.propose(key, proposed);
@@ -298,10 +300,10 @@ impl Shard {
             view: slot.replica.view(),
             high_watermark: slot.replica.high_watermark(),
             synced_end: log.synced_end(),
-            leads: slot.role.leads(),
+            leads: slot.role.leading_epoch(),
             leader_epoch: slot.replica.leader_epoch(),
             role_epoch: slot.role.epoch(),
-            agreement: slot.replica.agreement(),
+            agreement: slot.replica.log_match(),
             unverified: slot.replica.unverified(),
             size_bytes: log.size_bytes(),
             segments: log.segment_count(),
@@ -337,7 +339,7 @@ impl Shard {
         self.marks_are_due = !done.synced.is_empty();
         self.put_off(done.put_off, is_stopping);
         for (key, epoch) in done.epochs {
-            self.push(key, Input::EpochBegun(epoch));
+            self.push(key, Input::EpochStarted(epoch));
         }
         for (key, end) in done.synced {
             self.push(key, Input::Synced(end));

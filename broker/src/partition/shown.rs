@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use arc_swap::ArcSwapOption;
-use headwater_core::replica::{Agreement, Unverified};
+use headwater_core::replica::{LogMatch, UnverifiedLeader};
 use headwater_log::{LogView, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 
@@ -25,9 +25,9 @@ pub struct Published {
     /// The epoch of the replica's role, as leader or follower.
     pub role_epoch: LeaderEpoch,
     /// For a follower, how its log compares with the leader's in that epoch.
-    pub agreement: Agreement,
+    pub agreement: LogMatch,
     /// Set while the replica leads with a log that may be a stale copy.
-    pub unverified: Option<Unverified>,
+    pub unverified: Option<UnverifiedLeader>,
     /// Bytes on disk.
     pub size_bytes: u64,
     /// Segments on disk.

@@ -46,7 +46,7 @@ impl PeerService for Peer {
             return Err(refused(Reason::InvalidField, message));
         }
         let command = Command::SetTopicDefaults(self.settings.topics.for_cluster());
-        let command = EncodedCommand::of(&command, &metadata.image());
+        let command = EncodedCommand::encode(&command, &metadata.image());
         let command = command.map_err(|refused| status(&refused.into()))?.into();
         Ok(Response::new(v1::GetTopicDefaultsResponse { command }))
     }

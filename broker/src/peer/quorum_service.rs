@@ -87,7 +87,7 @@ impl QuorumService for Quorum {
         if let origin @ Origin::Broker(_) = Origin::of(&request) {
             origin.check(cluster, &metadata.image())?;
         }
-        let command = EncodedCommand::read(request.into_inner().command);
+        let command = EncodedCommand::from_bytes(request.into_inner().command);
         let command = command.and_then(|command| command.decode());
         let Command::RegisterBroker(register) = command.map_err(unreadable)? else {
             return Err(refused(
@@ -109,12 +109,12 @@ impl QuorumService for Quorum {
     ) -> Result<Response<v1::ProposeResponse>, Status> {
         let (metadata, cluster) = self.metadata()?;
         let origin = Origin::of(&request);
-        if origin == Origin::UnidentifiedBroker && metadata.quorum().informed_ms.is_none() {
+        if origin == Origin::UnidentifiedBroker && metadata.quorum().fresh_as_of_ms.is_none() {
             // The image may still have an old feature level. The sender retries.
             return Ok(Response::new(v1::ProposeResponse { position: None }));
         }
         origin.check(cluster, &metadata.image())?;
-        let command = EncodedCommand::read(request.into_inner().command);
+        let command = EncodedCommand::from_bytes(request.into_inner().command);
         let placed = metadata.place(command.map_err(unreadable)?).await;
         let position = placed.map(|at| v1::LogPosition {
             term: at.term as i64,

@@ -208,7 +208,7 @@ mod tests {
             last_epoch: None,
             stored_end: Offset::new(stored_end),
             log_start: None,
-            refused_truncation: None,
+            rejected_truncation: None,
             is_leaving: false,
         }
     }

@@ -45,7 +45,7 @@ impl InSyncProposals {
             leader_epoch: proposed.leader_epoch,
             partition_epoch: proposed.partition_epoch,
             in_sync: proposed.in_sync,
-            resigns_for: proposed.resigns_for,
+            resign_in_favor_of: proposed.resign_in_favor_of,
         };
         next.take(IN_SYNC_CHANGES_PER_COMMAND_MAX)
             .map(change)

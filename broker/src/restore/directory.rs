@@ -209,7 +209,7 @@ impl Directory {
     pub(super) fn fill(self, plan: Plan, stop_before: Option<Step>) -> anyhow::Result<()> {
         let disk = self.disk;
         let mut identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())?;
-        identity.form(plan.cluster)?;
+        identity.bind_cluster(plan.cluster)?;
         // One shard is enough: the broker redistributes the marks to its own shards.
         let marks = Arc::new(MarkStore::open(disk.clone(), 1)?);
         // The journal stays unused: everything is synced directly.

@@ -231,7 +231,7 @@ impl Source {
                     partition.tier = known;
                 }
             }
-            if let Some(namesake) = self.image.take_topic(&topic) {
+            if let Some(namesake) = self.image.import_topic(&topic) {
                 self.newer.remove(&namesake);
                 self.vanished.push(VanishedTopic {
                     topic: topic.name.to_string(),
@@ -251,7 +251,7 @@ impl Source {
             .map(|topic| (topic.id, topic.name.to_string()))
             .collect();
         for (id, name) in gone {
-            self.image.forget_topic(id);
+            self.image.remove_topic(id);
             self.vanished.push(VanishedTopic {
                 topic: name,
                 topic_id: id.0,

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use headwater_core::reason::{Fault, Reason};
+use headwater_core::reason::{ErrorClass, Reason};
 use headwater_proto::v1;
 use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, StatusExt};
@@ -15,18 +15,18 @@ const DOMAIN: &str = "headwater.dev";
 
 fn code(reason: Reason) -> Code {
     match reason.fault() {
-        Fault::Invalid => Code::InvalidArgument,
-        Fault::Unauthenticated => Code::Unauthenticated,
-        Fault::Denied => Code::PermissionDenied,
-        Fault::NotFound => Code::NotFound,
-        Fault::AlreadyExists => Code::AlreadyExists,
-        Fault::Conflict => Code::Aborted,
-        Fault::Precondition => Code::FailedPrecondition,
-        Fault::OutOfRange => Code::OutOfRange,
-        Fault::Limit => Code::ResourceExhausted,
-        Fault::Unavailable => Code::Unavailable,
-        Fault::DataLoss => Code::DataLoss,
-        Fault::Unknown => Code::Unknown,
+        ErrorClass::Invalid => Code::InvalidArgument,
+        ErrorClass::Unauthenticated => Code::Unauthenticated,
+        ErrorClass::Denied => Code::PermissionDenied,
+        ErrorClass::NotFound => Code::NotFound,
+        ErrorClass::AlreadyExists => Code::AlreadyExists,
+        ErrorClass::Conflict => Code::Aborted,
+        ErrorClass::Precondition => Code::FailedPrecondition,
+        ErrorClass::OutOfRange => Code::OutOfRange,
+        ErrorClass::Limit => Code::ResourceExhausted,
+        ErrorClass::Unavailable => Code::Unavailable,
+        ErrorClass::DataLoss => Code::DataLoss,
+        ErrorClass::Unknown => Code::Unknown,
     }
 }
 
@@ -101,7 +101,7 @@ impl From<BrokerError> for Status {
 
 #[cfg(test)]
 mod tests {
-    use headwater_core::reason::Again;
+    use headwater_core::reason::Retryability;
 
     use super::*;
     use crate::documentation::assert_table;
@@ -110,10 +110,10 @@ mod tests {
     fn the_documentation_lists_every_reason() {
         let row = |reason: &Reason| {
             let again = match reason.again() {
-                Again::No => "no",
-                Again::Soon => "yes",
-                Again::Later => "after freeing capacity",
-                Again::After(what) => what,
+                Retryability::No => "no",
+                Retryability::Soon => "yes",
+                Retryability::Later => "after freeing capacity",
+                Retryability::After(what) => what,
             };
             let (name, means) = (reason.name(), reason.means());
             // Format the code as in the gRPC documentation.

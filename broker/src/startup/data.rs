@@ -176,7 +176,7 @@ fn open_all(
     let mut guard = DiskGuard::open(disk.clone(), guard_limits)?;
     guard.release_reserve_if_low()?;
     identity.check_journal()?;
-    let found = identity.opened().clone();
+    let found = identity.startup_state().clone();
     let clock = Clock::start(found.last_wall_ms);
     let session = Session::endless();
     let incarnation = IncarnationId(Uuid::new_v4());
@@ -237,11 +237,11 @@ fn open_all(
     storage.check_space()?;
     let fate = |topic| match TopicId(topic) {
         topic if image.topic_by_id(topic).is_some() => TopicDisposition::Keep,
-        topic if image.tombstones().any(|(id, _)| id == topic) => TopicDisposition::Delete,
+        topic if image.deleted_topics().any(|(id, _)| id == topic) => TopicDisposition::Delete,
         _ => TopicDisposition::Unknown,
     };
     let (mut trash, _) = Trash::open(log.clone(), fate)?;
-    let unconfirmed = image.tombstones();
+    let unconfirmed = image.deleted_topics();
     let unconfirmed = unconfirmed.filter(|(_, tombstone)| tombstone.brokers.contains(&broker_id));
     trash.await_confirmation(unconfirmed.map(|(id, _)| id.0));
     for name in quarantined(&*disk)? {

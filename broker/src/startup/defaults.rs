@@ -4,7 +4,7 @@
 
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{
-    Command, Duty, EncodedCommand, GROUPS_LEVEL, MetadataError, TopicDefaults,
+    AdminState, Command, EncodedCommand, GROUPS_LEVEL, MetadataError, TopicDefaults,
 };
 use headwater_proto::internal::v1;
 use headwater_proto::internal::v1::peer_service_client::PeerServiceClient;
@@ -34,7 +34,7 @@ pub(super) fn set_if_alone(settings: &Settings, metadata: &mut Metadata) -> anyh
 }
 
 fn is_refusal(error: &anyhow::Error) -> bool {
-    matches!(error.downcast_ref(), Some(MetadataError::Refused(_)))
+    matches!(error.downcast_ref(), Some(MetadataError::Rejected(_)))
         || matches!(error.downcast_ref(), Some(BrokerError::Metadata(_)))
 }
 
@@ -52,7 +52,7 @@ pub(super) async fn set_if_unanimous(
     // A broker that is being replaced never responds again.
     let others: Vec<BrokerId> = image
         .brokers()
-        .filter(|other| !(other.fenced && other.duty == Duty::Leaving))
+        .filter(|other| !(other.fenced && other.admin_state == AdminState::Leaving))
         .map(|other| other.id)
         .filter(|id| *id != metadata.own())
         .collect();
@@ -109,7 +109,7 @@ async fn configured(
         broker_id: other.0 as i32,
     });
     let response = tokio::time::timeout(JOIN_TIMEOUT, call).await.ok()?.ok()?;
-    let command = EncodedCommand::read(response.into_inner().command).ok()?;
+    let command = EncodedCommand::from_bytes(response.into_inner().command).ok()?;
     match command.decode().ok()? {
         Command::SetTopicDefaults(defaults) => Some(defaults),
         _ => None,

@@ -38,7 +38,7 @@ impl Directory {
         identity.cluster().is_some()
             && identity.broker().is_none()
             && !identity.incarnations().is_empty()
-            && Format::of_disk(&*self.disk).is_none_or(|format| format == Format::Quorum)
+            && Format::detect(&*self.disk).is_none_or(|format| format == Format::Quorum)
     }
 }
 

@@ -1,13 +1,13 @@
 //! Findings raised when the data directory is opened.
 
-use headwater_core::metadata::{Durability, Image, MetadataReport, Opened, Topic};
+use headwater_core::metadata::{Durability, Image, MetadataReport, StartupState, Topic};
 
 use crate::config::Settings;
 use crate::findings::{Finding, FindingReason, Findings};
 
 pub(super) fn add_findings(
     findings: &Findings,
-    found: &Opened,
+    found: &StartupState,
     report: &MetadataReport,
     node_name: &str,
 ) {
@@ -21,9 +21,9 @@ pub(super) fn add_findings(
             ),
         ));
     }
-    if report.cut_nonzero_bytes > 0 || report.mark_slot_lost {
+    if report.truncated_nonzero_bytes > 0 || report.mark_slot_lost {
         let MetadataReport {
-            cut_bytes,
+            truncated_bytes: cut_bytes,
             mark_slot_lost,
             ..
         } = report;
@@ -42,16 +42,17 @@ pub(super) fn add_findings(
 /// records that no other broker has. That is its trade-off, but the loss is never silent.
 pub(super) fn add_loss_finding(
     findings: &Findings,
-    found: &Opened,
+    found: &StartupState,
     image: &Image,
     settings: &Settings,
 ) {
-    if found.clean || found.created || !found.other_boot {
+    if found.clean || found.created || !found.rebooted {
         return;
     }
     let defaults = settings.topics.effective();
-    let replicated =
-        |topic: &&Topic| image.effective(topic, &defaults).durability == Durability::Replicated;
+    let replicated = |topic: &&Topic| {
+        image.effective_config(topic, &defaults).durability == Durability::Replicated
+    };
     let names: Vec<&str> = image
         .topics()
         .filter(|topic| topic.replicas() < 2)

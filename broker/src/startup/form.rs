@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 use anyhow::{Context as _, bail};
 use headwater_core::ids::{BrokerId, ClusterId, IncarnationId};
 use headwater_core::metadata::{
-    Answered, Command, FormCluster, Format, Identity, Image, LocalBackend, MetadataReport, Refused,
-    RegisterBroker,
+    Command, FormCluster, Format, Identity, Image, LocalBackend, MetadataReport, RegisterBroker,
+    Rejected, TypedCommand,
 };
 use headwater_core::quorum::Quorum;
 use headwater_log::Disk;
@@ -79,7 +79,10 @@ impl Metadata {
 
     /// Proposes an idempotent command and blocks until it is decided, retrying for as long as there
     /// is no quorum.
-    pub(super) fn propose<C: Answered + Clone>(&mut self, command: C) -> anyhow::Result<C::Answer> {
+    pub(super) fn propose<C: TypedCommand + Clone>(
+        &mut self,
+        command: C,
+    ) -> anyhow::Result<C::Response> {
         let (metadata, retired) = match self {
             Metadata::Alone(alone) => return Ok(alone.propose(command)?),
             Metadata::Quorum(metadata, _, retired) => (metadata, retired),
@@ -94,7 +97,7 @@ impl Metadata {
                 }
                 // A removed voter campaigns after a restart, so the leader finds it and responds to
                 // its registration.
-                Err(BrokerError::Metadata(refused @ Refused::BrokerRetired { .. })) => {
+                Err(BrokerError::Metadata(refused @ Rejected::BrokerRetired { .. })) => {
                     return Err(Retired(refused.to_string()).into());
                 }
                 decided => return Ok(decided?),
@@ -114,7 +117,7 @@ pub(super) fn open(
     (clock, session, findings): (&Clock, &Session, &Findings),
     incarnation: IncarnationId,
 ) -> anyhow::Result<(Metadata, RegisterBroker)> {
-    let format = Format::of_disk(&**disk);
+    let format = Format::detect(&**disk);
     // The log's header may be the damaged part.
     let was_member = format.is_none() && identity.broker().is_some() && Quorum::has_files(&**disk)?;
     let is_member = belonging.joined.is_some() || was_member || format == Some(Format::Quorum);
@@ -138,10 +141,10 @@ pub(super) fn open(
         findings.add(Finding::new(FindingReason::MetadataDamaged, name, message));
     }
     if belonging.joined.is_some() {
-        identity.joined(own)?;
+        identity.record_broker_id(own)?;
     }
     if let Some(broker) = quorum.image().retired(identity.storage()) {
-        return Err(Retired(Refused::BrokerRetired { broker }.to_string()).into());
+        return Err(Retired(Rejected::BrokerRetired { broker }.to_string()).into());
     }
     identity.begin_incarnation(incarnation, wall_ms())?;
     let registration = registration(settings, identity, &ways.listeners);
@@ -218,6 +221,6 @@ pub(super) fn register(
              made are missing",
         ).in_cluster(&metadata.image(), registered.broker, "the data directory is an old copy of itself"));
     }
-    identity.registered(incarnation)?;
+    identity.prune_incarnations(incarnation)?;
     Ok(registered.broker)
 }

@@ -36,7 +36,7 @@ pub(super) async fn join(
         .change(move |identity| identity.begin_incarnation(incarnation, wall_ms()))
         .await?;
     let registration = registration(settings, &directory.identity, listeners);
-    let command = EncodedCommand::of(&registration.into(), &Image::default())?;
+    let command = EncodedCommand::encode(&registration.into(), &Image::default())?;
     let response = loop {
         if let Some(response) = ask(members, peers, &command).await? {
             break response;
@@ -60,7 +60,7 @@ pub(super) async fn find_others(
     retired: Arc<OnceLock<Retired>>,
 ) {
     let own = registration.addresses.get(INTERNAL_LISTENER).cloned();
-    let Ok(command) = EncodedCommand::of(&registration.into(), &metadata.image()) else {
+    let Ok(command) = EncodedCommand::encode(&registration.into(), &metadata.image()) else {
         return;
     };
     let logged = metadata.logged_addresses();

@@ -79,9 +79,9 @@ pub(super) async fn run(parts: MonitorParts) {
         let started = disk_probe.as_ref().map(|(started, _)| started);
         seen.disk_probe_ms = started.map_or(0, |at| at.elapsed().as_millis() as u64);
         seen.now_ms = clock.now().monotonic_ms;
-        seen.cut_off = session.is_over(seen.now_ms);
+        seen.session_expired = session.is_over(seen.now_ms);
         seen.disk_full = storage.is_full();
-        if let Some(command) = monitor.turn(&metadata.image(), &seen) {
+        if let Some(command) = monitor.step(&metadata.image(), &seen) {
             propose(&metadata, command).await;
         }
     }

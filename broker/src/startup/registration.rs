@@ -33,6 +33,6 @@ pub(super) fn registration(
         feature_level_max: FEATURE_LEVEL,
         addresses: listeners.clone(),
         rack: settings.rack.clone(),
-        lost_writes: identity.opened().lost_writes(),
+        lost_writes: identity.startup_state().lost_writes(),
     }
 }

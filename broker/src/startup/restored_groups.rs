@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use headwater_core::group::{Answer, GroupOffsets, Request};
+use headwater_core::group::{GroupOffsets, Request, Response};
 
 use crate::auth::Principal;
 use crate::facade::Broker;
@@ -25,13 +25,16 @@ pub(super) async fn take_restored(
     let count = groups.len();
     coordinators.set_restoring(true);
     for GroupOffsets { key, offsets } in groups {
-        let commit = Request::Commit { by: None, offsets };
+        let commit = Request::Commit {
+            caller: None,
+            offsets,
+        };
         loop {
             let committed = broker
                 .ask_group(&Principal::operator(), &key, commit.clone())
                 .await;
             match committed {
-                Ok(Answer::Partitions(_)) => break,
+                Ok(Response::Partitions(_)) => break,
                 Err(error) if error.reason().retry_after().is_some() => {
                     tracing::info!(%error, group = key.as_str(), "retrying the commit of restored offsets");
                     tokio::time::sleep(Duration::from_millis(100)).await;

@@ -220,7 +220,7 @@ impl Identified {
         };
         let cluster = belonging.cluster;
         let directory = directory
-            .change(move |identity| identity.form(cluster))
+            .change(move |identity| identity.bind_cluster(cluster))
             .await?;
         standing.send_modify(|standing| standing.cluster = Some(cluster));
         base.set_cluster(Some(cluster));

@@ -97,7 +97,7 @@ impl Upkeep {
 /// Fails the data directory on an error that cannot be retried.
 fn judge(storage: &Storage, acted: Result<(), MetadataError>) -> Result<(), MetadataError> {
     if let Err(error) = &acted
-        && error.is_final()
+        && error.is_fatal()
     {
         storage.fail_with(&error.to_string());
     }

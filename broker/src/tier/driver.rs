@@ -291,8 +291,8 @@ impl Driver {
     }
 
     fn policy(&self, image: &Image, topic: &Topic) -> Policy {
-        let effective = image.effective(topic, &self.parts.defaults);
-        let (ms, bytes) = effective.kept();
+        let effective = image.effective_config(topic, &self.parts.defaults);
+        let (ms, bytes) = effective.retention_limits();
         let settings = &self.parts.tier.settings;
         let mut clusters = vec![self.parts.tier.tier.cluster()];
         if let Some(from) = image.restored_from().filter(|from| from.adopted) {

@@ -51,7 +51,7 @@ impl Snapshots {
         self.topics.retain(|&id, _| image.topic_by_id(id).is_some());
         let changed = image.topics().filter(|topic| !self.has(topic));
         let topics = changed.map(|topic| {
-            let alone = image.with_topic_alone(topic.id);
+            let alone = image.with_single_topic(topic.id);
             let snapshot = Snapshot {
                 revision: topic.revision.0,
                 image: Bytes::from(alone.encode()),

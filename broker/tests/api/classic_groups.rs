@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use headwater_broker::auth::{Action, Principal};
 use headwater_broker::facade::{Broker, ClassicJoin};
-use headwater_core::group::classic::{Assigned, Caller, Join, Joined, Protocol, Sync};
+use headwater_core::group::classic::{Caller, Join, Joined, MemberAssignment, Protocol, Sync};
 use headwater_core::group::limits::CLASSIC_ASSIGNMENTS_BYTES_MAX;
 use headwater_core::group::{
     Client, CommittedOffset, GroupKey, GroupKind, GroupState, Progress, Subscription,
@@ -32,8 +32,8 @@ fn join(client: &str) -> Join {
             name: "range".to_owned(),
             metadata: Bytes::from_static(b"orders, please"),
         }],
-        subscription: Subscription::of_topics(vec![topic]).unwrap(),
-        id_first: false,
+        subscription: Subscription::from_topics(vec![topic]).unwrap(),
+        require_known_member_id: false,
         can_skip_assignment: true,
     }
 }
@@ -73,14 +73,14 @@ impl Listener {
 
     async fn sync(&self, joined: &Joined, assignments: Vec<(&Joined, PartitionKey)>) -> Bytes {
         let assignments = assignments.into_iter().map(|(to, partition)| {
-            let assigned = Assigned {
+            let assigned = MemberAssignment {
                 bytes: Bytes::from(format!("partition {}", partition.index)),
                 partitions: vec![partition],
             };
             (to.member.clone(), assigned)
         });
         let sync = Sync {
-            by: caller(joined),
+            caller: caller(joined),
             protocol_type: None,
             protocol: None,
             assignments: assignments.collect(),
@@ -165,7 +165,7 @@ async fn kafkas_clients_share_partitions_and_go_on_after_a_restart() {
     assert_eq!(
         offsets.await.unwrap(),
         [
-            (one, Progress::Nowhere),
+            (one, Progress::NoOffset),
             (two, Progress::Committed(committed))
         ]
     );
@@ -258,12 +258,12 @@ async fn the_largest_assignment_is_forwarded_to_the_coordinator_and_back() {
         group,
     } = &listeners[0];
     let assignment = Bytes::from(vec![0xff; CLASSIC_ASSIGNMENTS_BYTES_MAX - 1_024]);
-    let assigned = Assigned {
+    let assigned = MemberAssignment {
         bytes: assignment.clone(),
         partitions: Vec::new(),
     };
     let sync = Sync {
-        by: caller(&joined),
+        caller: caller(&joined),
         protocol_type: None,
         protocol: None,
         assignments: vec![(joined.member.clone(), assigned)],

@@ -321,7 +321,7 @@ pub(super) async fn votes(harness: &Harness, brokers: [u32; 3]) {
         .every_ms(20)
         .until(&format!("the voters are {brokers:?}"), async || {
             observe(harness.broker.metadata().quorum().voters, |voters| {
-                voters.former.is_empty() && voters.present == brokers.map(BrokerId).into()
+                voters.outgoing.is_empty() && voters.current == brokers.map(BrokerId).into()
             })
         })
         .await;

@@ -297,7 +297,9 @@ async fn a_broker_joins_by_a_call_and_never_forms_after_a_crash_in_the_middle_of
     identity
         .begin_incarnation(IncarnationId(Uuid::new_v4()), 0)
         .unwrap();
-    identity.form(ClusterId(CLUSTER.parse().unwrap())).unwrap();
+    identity
+        .bind_cluster(ClusterId(CLUSTER.parse().unwrap()))
+        .unwrap();
     drop(identity);
 
     let mut joined = Vec::new();

@@ -97,12 +97,12 @@ async fn a_deletion_of_which_only_the_confirmation_was_lost_is_confirmed_after_a
     let delete = Command::DeleteTopic(DeleteTopic { id, tiered: false });
     let mut metadata = LocalBackend::open(disk).unwrap();
     metadata.propose(delete).unwrap();
-    assert_eq!(metadata.image().tombstones().count(), 1);
+    assert_eq!(metadata.image().deleted_topics().count(), 1);
     drop(metadata);
     std::fs::remove_dir_all(dir.path().join("topics").join(id.0.to_string())).unwrap();
     let harness = Harness::start_on(dir, &[]).await;
     WAIT.until("it is confirmed", async || {
-        harness.broker.image().tombstones().count() == 0
+        harness.broker.image().deleted_topics().count() == 0
     })
     .await;
     harness.broker.stop().await.unwrap();

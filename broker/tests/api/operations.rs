@@ -2,7 +2,7 @@
 
 use headwater_broker::findings::FindingReason;
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{Duty, Image, Partition};
+use headwater_core::metadata::{AdminState, Image, Partition};
 use headwater_wait::{Wait, observe};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
@@ -191,7 +191,7 @@ async fn the_replacement_of_a_lost_disk_gets_its_replicas_and_the_rest_is_balanc
         0,
         "no replacement has joined yet"
     );
-    let leaves = |image: &Image| image.broker(old).unwrap().duty == Duty::Leaving;
+    let leaves = |image: &Image| image.broker(old).unwrap().admin_state == AdminState::Leaving;
     until(&brokers[0], leaves).await;
 
     let first = brokers[0].broker.internal_address().unwrap().to_string();

@@ -25,7 +25,7 @@ pub struct BucketClient {
 enum Fate {
     Answered { there_ms: u64, back_ms: u64 },
     NeverThere(StoreErrorKind),
-    AnswerLost { there_ms: u64, given_up_ms: u64 },
+    ResponseLost { there_ms: u64, given_up_ms: u64 },
 }
 
 impl BucketClient {
@@ -46,15 +46,15 @@ impl BucketClient {
             return Fate::NeverThere(StoreErrorKind::Unavailable);
         }
         let (there_ms, back_ms) = world.draw(|rng| (rng.within(2, 60), rng.within(1, 30)));
-        if world.strikes(Fault::AnswerLost, weather.answer_lost) {
+        if world.strikes(Fault::AnswerLost, weather.response_lost) {
             let given_up_ms = there_ms + world.draw(|rng| rng.within(100, 5_000));
-            return Fate::AnswerLost {
+            return Fate::ResponseLost {
                 there_ms,
                 given_up_ms,
             };
         }
         if world.strikes(Fault::LateEffect, weather.late_effect) {
-            return Fate::AnswerLost {
+            return Fate::ResponseLost {
                 there_ms: world.draw(|rng| rng.within(1_000, LATE_MS_MAX)),
                 given_up_ms: world.draw(|rng| rng.within(100, 5_000)),
             };
@@ -101,7 +101,7 @@ impl BucketClient {
                 self.world.sleep(wait_ms).await;
                 failed(kind, "was not done")
             }
-            Fate::AnswerLost {
+            Fate::ResponseLost {
                 there_ms,
                 given_up_ms,
             } => {

@@ -11,7 +11,7 @@ use headwater_core::metadata::{
 };
 use headwater_core::monitor::Monitor;
 use headwater_core::quorum::Quorum;
-use headwater_core::replica::TurnContext;
+use headwater_core::replica::StepContext;
 use headwater_log::sim::{SimDisk, Survival};
 use headwater_log::{Disk, Now, PartitionKey};
 use headwater_record::Offset;
@@ -113,7 +113,7 @@ impl Broker {
             let incarnation = IncarnationId(rng.uuid());
             let begun = identity.begin_incarnation(incarnation, WALL_MS);
             begun.expect("the disk is well");
-            identity.form(CLUSTER).expect("the disk is well");
+            identity.bind_cluster(CLUSTER).expect("the disk is well");
             registrations.push(registration(&identity));
             brokers.insert(BrokerId(number), broker);
         }
@@ -128,7 +128,7 @@ impl Broker {
         for registration in registrations {
             alone.propose(registration).expect("all are new");
         }
-        Quorum::found(disk, &mut alone, first).expect("the disk is well");
+        Quorum::bootstrap(disk, &mut alone, first).expect("the disk is well");
         brokers
     }
 
@@ -155,7 +155,7 @@ pub(super) fn registration(identity: &Identity) -> RegisterBroker {
         version: String::new(),
         feature_level_max: FEATURE_LEVEL,
         addresses: BTreeMap::new(),
-        lost_writes: identity.opened().lost_writes(),
+        lost_writes: identity.startup_state().lost_writes(),
         rack: String::new(),
     }
 }
@@ -175,12 +175,12 @@ impl Process {
         lease::is_expired(self.lease_ms, self.now(now_ms).monotonic_ms)
     }
 
-    pub(super) fn turn_context(&self, now_ms: u64) -> TurnContext {
-        TurnContext {
+    pub(super) fn turn_context(&self, now_ms: u64) -> StepContext {
+        StepContext {
             now: self.now(now_ms),
             storage_full: now_ms < self.full_until_ms,
             wall_clock_suspect: false,
-            cut_off: self.is_cut_off(now_ms),
+            lease_expired: self.is_cut_off(now_ms),
             within_grace: lease::is_within_grace(
                 self.last_confirmed_ms,
                 self.now(now_ms).monotonic_ms,
@@ -267,7 +267,7 @@ impl Simulation {
         let mut identity = broker.identify(id);
         identity.check_journal().expect("the disk is well");
         let disk = Arc::new(broker.disk.clone());
-        let quorum = match Format::of_disk(&*disk) {
+        let quorum = match Format::detect(&*disk) {
             Some(_) => Quorum::open(disk, id),
             None => Quorum::join(disk, id),
         };

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerId, PartitionIdx};
-use headwater_core::metadata::{Applied, Image, Partition, Refused};
+use headwater_core::metadata::{Applied, Image, Partition, Rejected};
 use headwater_core::quorum::{Position, Status};
 use headwater_core::replica::Replica;
 use headwater_log::PartitionKey;
@@ -20,7 +20,7 @@ use super::broker::ProcessId;
 use super::clients::Produce;
 use super::storage::Slot;
 
-type Decision = (u64, Option<Result<Applied, Refused>>);
+type Decision = (u64, Option<Result<Applied, Rejected>>);
 
 #[derive(Default)]
 pub(super) struct Check {
@@ -53,7 +53,7 @@ impl Check {
         &mut self,
         now_ms: u64,
         at: Position,
-        result: Option<Result<Applied, Refused>>,
+        result: Option<Result<Applied, Rejected>>,
     ) {
         let told = (at.term, result);
         let known = self

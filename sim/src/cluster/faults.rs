@@ -215,7 +215,7 @@ impl Simulation {
         let led = storage
             .slots
             .iter()
-            .filter(|(_, slot)| slot.role.leads().is_some());
+            .filter(|(_, slot)| slot.role.leading_epoch().is_some());
         let led: Vec<_> = led
             .map(|(key, slot)| (*key, slot.replica.high_watermark()))
             .collect();

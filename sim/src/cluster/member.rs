@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use headwater_core::ids::{BrokerId, TopicId};
-use headwater_core::metadata::{Command, EncodedCommand, LogEnd, Partition, TellLogEnds};
+use headwater_core::metadata::{Command, EncodedCommand, LogEnd, Partition, ReportLogEnds};
 use headwater_core::quorum::{Context, Input, Output};
 use headwater_core::replica::Ticket;
 use headwater_log::PartitionKey;
@@ -23,13 +23,13 @@ impl Simulation {
         let now_ms = process.now(now_ms).monotonic_ms;
         let context = Context { now_ms, random };
         let before = process.quorum.image().clone();
-        let outputs = process.quorum.turn(&context, inputs);
+        let outputs = process.quorum.step(&context, inputs);
         let outputs = outputs.expect("the disk is well");
         let status = process.quorum.status(&context);
         process.lease_ms = status.lease_ms.unwrap_or(0);
         let confirmed_ms = status.confirmed_ms.unwrap_or(0);
         process.last_confirmed_ms = process.last_confirmed_ms.max(confirmed_ms);
-        let informed_ms = status.informed_ms.map(|ms| process.started_ms + ms - 1);
+        let informed_ms = status.fresh_as_of_ms.map(|ms| process.started_ms + ms - 1);
         let image = process.quorum.image().clone();
         if !Arc::ptr_eq(&before, &image) {
             self.hear_news(id);
@@ -37,9 +37,12 @@ impl Simulation {
         for output in outputs {
             match output {
                 Output::Send { to, message } => self.send(id, to, Message::Quorum(message)),
-                Output::Decided { at, result } => self.check.decided(self.now_ms, at, result),
+                Output::Committed {
+                    position: at,
+                    result,
+                } => self.check.decided(self.now_ms, at, result),
                 // The proposer retries.
-                Output::Placed { .. } | Output::NotLeader { .. } => {}
+                Output::Appended { .. } | Output::NotLeader { .. } => {}
             }
         }
         for (key, partition) in self.check.metadata(id, (&status, informed_ms), &image) {
@@ -89,7 +92,7 @@ impl Simulation {
         let Some(process) = self.process(id) else {
             return;
         };
-        let command = EncodedCommand::of(command, process.quorum.image());
+        let command = EncodedCommand::encode(command, process.quorum.image());
         let command = command.expect("it has bounds");
         let now_ms = process.now(now_ms).monotonic_ms;
         let status = process.quorum.status(&Context { now_ms, random: 0 });
@@ -138,10 +141,10 @@ impl Simulation {
         let ends: Vec<_> = ends.collect();
         if !ends.is_empty() {
             let broker = peer;
-            wishes.push(Command::TellLogEnds(TellLogEnds { broker, ends }));
+            wishes.push(Command::ReportLogEnds(ReportLogEnds { broker, ends }));
         }
         let unconfirmed = |topic: &&uuid::Uuid| {
-            let mut tombstones = image.tombstones();
+            let mut tombstones = image.deleted_topics();
             tombstones.any(|(id, gone)| id.0 == **topic && gone.brokers.contains(&peer.broker))
         };
         let gone = storage.gone.iter().filter(unconfirmed);

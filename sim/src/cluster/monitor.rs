@@ -18,7 +18,7 @@ impl Simulation {
         let context = process.turn_context(now_ms);
         let mut seen = Observation {
             now_ms: context.now.monotonic_ms,
-            cut_off: context.cut_off,
+            session_expired: context.lease_expired,
             disk_full: context.storage_full,
             ..Observation::default()
         };
@@ -32,7 +32,7 @@ impl Simulation {
         let targets = monitor.probe_targets(&image).into_iter();
         let probes = targets.map(|to| (to, self.network.carries_records(id, to)));
         seen.probes = probes.collect();
-        if let Some(command) = monitor.turn(&image, &seen) {
+        if let Some(command) = monitor.step(&image, &seen) {
             self.propose(id, &command);
         }
     }

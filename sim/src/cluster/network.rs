@@ -8,7 +8,7 @@ use headwater_core::{quorum, replica};
 use headwater_log::PartitionKey;
 
 use super::broker::ProcessId;
-use super::clients::{Answer, Produce, Read};
+use super::clients::{Produce, Read, Response};
 use super::faults::Fault;
 use super::simulation::{Event, Simulation};
 
@@ -120,10 +120,10 @@ impl Simulation {
     }
 
     /// Sends a response to a client.
-    pub(super) fn answer(&mut self, answer: Answer) {
+    pub(super) fn answer(&mut self, response: Response) {
         let delay_ms = self.delay_ms();
         if !self.meets(Fault::MessageLost, self.network.rates.lost) {
-            self.after(delay_ms, Event::Hear(answer));
+            self.after(delay_ms, Event::Hear(response));
         }
     }
 

@@ -18,7 +18,7 @@ impl Simulation {
                 return Err(format!("{id} is fenced"));
             }
         }
-        if let Some((topic, gone)) = image.tombstones().next() {
+        if let Some((topic, gone)) = image.deleted_topics().next() {
             return Err(format!("{topic} is not gone: {gone:?}"));
         }
         for (key, partition) in partitions(&image) {
@@ -58,7 +58,7 @@ impl Simulation {
             .image
             .partition(key)
             .is_some_and(|it| it.replicas.len() > 1);
-        if slot.condition != Condition::Sound && has_others {
+        if slot.condition != Condition::Healthy && has_others {
             return Err(format!("{key:?} of {id} is not repaired"));
         }
         let replica = &slot.replica;

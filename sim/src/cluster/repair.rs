@@ -3,7 +3,7 @@
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{Command, Condition, Repair, ReportReplicas};
-use headwater_core::replica::{Agreement, Disposal};
+use headwater_core::replica::{Disposal, LogMatch};
 
 use super::simulation::Simulation;
 
@@ -26,12 +26,12 @@ impl Simulation {
         };
         let slots = storage.slots.iter();
         let due = slots.filter_map(|(key, slot)| {
-            let agreement = slot.replica.agreement();
-            let is_refused = matches!(agreement, Agreement::LeaderLacks { .. });
-            assert!(!is_refused, "{id} has {agreement:?} in {key:?}");
+            let agreement = slot.replica.log_match();
+            let is_rejected = matches!(agreement, LogMatch::LeaderLacks { .. });
+            assert!(!is_rejected, "{id} has {agreement:?} in {key:?}");
             Some((
                 *key,
-                Disposal::of(storage.image.partition(*key)?, id, agreement),
+                Disposal::decide(storage.image.partition(*key)?, id, agreement),
             ))
         });
         for (key, disposal) in due.collect::<Vec<_>>() {
@@ -56,7 +56,7 @@ impl Simulation {
         for (key, condition) in all {
             let is_disk_idle = self.storage(id).expect("it goes on").rounds.are_idle();
             match image.repair(key, id, condition) {
-                Some(Repair::GiveWay | Repair::TakeOffline | Repair::BringOnline) => {
+                Some(Repair::YieldLeadership | Repair::TakeOffline | Repair::BringOnline) => {
                     conditions.push((key, condition));
                 }
                 Some(Repair::Discard) if is_disk_idle => self.reopen_empty(id, key),

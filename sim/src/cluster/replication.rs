@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use headwater_core::ids::{BrokerId, Peer};
-use headwater_core::replica::{Fetch, Input, Records, Unverified};
+use headwater_core::replica::{Fetch, Input, Records, UnverifiedLeader};
 use headwater_log::PartitionKey;
 use headwater_record::{Offset, batches};
 
@@ -12,7 +12,7 @@ use super::network::Message;
 use super::simulation::Simulation;
 
 /// Maximum size of the records in one response.
-const ANSWER_BYTES: usize = 4_000;
+const RESPONSE_BYTES: usize = 4_000;
 
 /// A replica's current fetch, and the latest reports of its own followers.
 #[derive(Default)]
@@ -35,7 +35,10 @@ impl Following {
     /// Returns the followers' latest reports as inputs.
     pub(super) fn reports(&self) -> Vec<Input> {
         let reports = self.reports.values();
-        let reports = reports.map(|&Report { by, fetch, .. }| Input::Fetched { by, fetch });
+        let reports = reports.map(|&Report { by, fetch, .. }| Input::Fetched {
+            follower: by,
+            fetch,
+        });
         reports.collect()
     }
 }
@@ -54,7 +57,11 @@ impl Simulation {
     pub(super) fn fetch_again(&mut self, id: BrokerId, key: PartitionKey) {
         let storage = self.storage(id).expect("it is open");
         let slot = &storage.slots[&key];
-        if let Some(fetch) = slot.following.fetch.filter(|_| slot.role.leads().is_none()) {
+        if let Some(fetch) = slot
+            .following
+            .fetch
+            .filter(|_| slot.role.leading_epoch().is_none())
+        {
             self.ask_leader(id, key, fetch, true);
         }
     }
@@ -105,7 +112,14 @@ impl Simulation {
                 .unwrap_or_default(),
         };
         reports.insert(by.broker, report);
-        self.turn(id, key, vec![Input::Fetched { by, fetch }]);
+        self.turn(
+            id,
+            key,
+            vec![Input::Fetched {
+                follower: by,
+                fetch,
+            }],
+        );
     }
 
     /// Responds to waiting followers. A new high watermark is sent with the next records, or alone
@@ -116,26 +130,26 @@ impl Simulation {
         let append_time_ms = process.now(now_ms).wall_ms;
         let storage = process.storage().expect("it is open");
         let slot = storage.slots.get_mut(&key).expect("it is open");
-        if slot.role.leads().is_none() {
+        if slot.role.leading_epoch().is_none() {
             return;
         }
         let (view, high_watermark) = (slot.replica.view(), slot.replica.high_watermark());
         let bounds = (high_watermark, view.log_start());
         let unverified = slot.replica.unverified();
-        let mut answers = Vec::new();
+        let mut responses = Vec::new();
         for report in slot.following.reports.values_mut() {
             let (fetch, process) = (report.fetch, report.process);
             if fetch.leader_epoch != slot.role.epoch() {
                 continue;
             }
             if let Some(diverged) = fetch.divergence_in(&view) {
-                let is_behind = |leader: &Unverified| leader.is_behind(&fetch);
+                let is_behind = |leader: &UnverifiedLeader| leader.is_behind(&fetch);
                 if report.asks
                     && !unverified.as_ref().is_some_and(is_behind)
                     && let Ok(diverged) = diverged.with_producers(&view)
                 {
                     report.asks = false;
-                    answers.push(Message::Diverged(process, key, diverged));
+                    responses.push(Message::Diverged(process, key, diverged));
                 }
                 continue;
             }
@@ -144,7 +158,7 @@ impl Simulation {
             if !has_records && !has_bounds {
                 continue;
             }
-            let bytes_max = if has_records { ANSWER_BYTES } else { 0 };
+            let bytes_max = if has_records { RESPONSE_BYTES } else { 0 };
             let read = match has_records {
                 true => {
                     view.read_copy(fetch.from, bytes_max)
@@ -164,14 +178,14 @@ impl Simulation {
                 high_watermark,
                 log_start: view.log_start(),
             };
-            answers.push(Message::Records(process, key, records));
+            responses.push(Message::Records(process, key, records));
         }
-        for answer in answers {
-            let to = match &answer {
+        for response in responses {
+            let to = match &response {
                 Message::Diverged(process, ..) | Message::Records(process, ..) => process.broker,
                 _ => unreachable!("these are answers"),
             };
-            self.send(id, to, answer);
+            self.send(id, to, response);
         }
     }
 

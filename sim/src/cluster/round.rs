@@ -141,7 +141,7 @@ impl Simulation {
         let synced = round.syncs.iter().map(|job| (job.key, job.end));
         storage.rounds.marks = synced.collect();
         let epochs = round.epochs.iter();
-        let epochs = epochs.map(|job| (job.key, Input::EpochBegun(job.epoch)));
+        let epochs = epochs.map(|job| (job.key, Input::EpochStarted(job.epoch)));
         let syncs = round.syncs.iter();
         let syncs = syncs.map(|job| (job.key, Input::Synced(job.end)));
         let starts = round.starts.iter();

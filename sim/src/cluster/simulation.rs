@@ -7,7 +7,7 @@ use headwater_core::ids::{BrokerId, TopicId};
 
 use super::broker::{Broker, ProcessId, Step};
 use super::check::Check;
-use super::clients::{Answer, Consumer, Producer};
+use super::clients::{Consumer, Producer, Response};
 use super::faults::Weather;
 use super::network::{Envelope, Network};
 use crate::rng::Rng;
@@ -25,7 +25,7 @@ pub(super) enum Event {
     /// A message reaches a broker.
     Arrive(Envelope),
     /// A response reaches a client.
-    Hear(Answer),
+    Hear(Response),
     /// A process runs a step, if it still exists.
     Go(ProcessId, Step),
     /// A broker restarts.
@@ -112,7 +112,7 @@ impl Simulation {
             self.now_ms = next.key().0;
             match next.remove() {
                 Event::Arrive(envelope) => self.arrive(envelope),
-                Event::Hear(answer) => self.hear(answer),
+                Event::Hear(response) => self.hear(response),
                 Event::Go(process, step) => self.go(process, step),
                 Event::Start(broker) => self.start(broker),
                 Event::Produce(producer) => self.produce(producer),

@@ -56,12 +56,12 @@ pub(super) struct Slot {
 }
 
 fn replica_config(image: &Image, topic: &Topic) -> ReplicaConfig {
-    let effective = image.effective(topic, &EffectiveConfig::default());
+    let effective = image.effective_config(topic, &EffectiveConfig::default());
     ReplicaConfig {
         durability: effective.durability,
         message_bytes_max: 1 << 20,
         timestamp_ahead_ms_max: 3_600_000,
-        timestamp_behind_ms_max: topic.config.kafka.timestamp_behind_ms_max(),
+        timestamp_age_ms_max: topic.config.kafka.timestamp_age_ms_max(),
         min_in_sync: effective.min_in_sync_replicas as usize,
         background_sync_ms: 2_000,
         uses_reserve: false,
@@ -107,7 +107,7 @@ impl Storage {
         };
         let fate = |topic| match TopicId(topic) {
             topic if image.topic_by_id(topic).is_some() => TopicDisposition::Keep,
-            topic if image.tombstones().any(|(id, _)| id == topic) => TopicDisposition::Delete,
+            topic if image.deleted_topics().any(|(id, _)| id == topic) => TopicDisposition::Delete,
             _ => TopicDisposition::Unknown,
         };
         // A removed replica of a topic that was deleted since is set aside.
@@ -155,7 +155,7 @@ impl Storage {
     /// Tracks the deletions that the metadata waits for this broker to confirm, including topics it
     /// never opened.
     fn await_confirmations(&mut self, own: BrokerId, image: &Image) {
-        let unconfirmed = image.tombstones().filter(|(id, gone)| {
+        let unconfirmed = image.deleted_topics().filter(|(id, gone)| {
             let is_known = self.gone.contains(&id.0) || self.leaving.contains(&id.0);
             gone.brokers.contains(&own) && !is_known
         });
@@ -221,9 +221,9 @@ impl Simulation {
             self.shrunk.clone(),
         );
         let process = self.process(id).expect("it goes on");
-        let registered = process.identity.registered(process.incarnation);
+        let registered = process.identity.prune_incarnations(process.incarnation);
         registered.expect("the disk is well");
-        let clean = process.identity.opened().clean;
+        let clean = process.identity.startup_state().clean;
         let was_shrunk = |name: &str| shrunk.iter().any(|id| id.to_string() == name);
         let mut storage = Storage::open(disk, salt, image, was_shrunk);
         let stored = storage.trash.stored_replicas().expect("the disk is well");
@@ -306,7 +306,7 @@ impl Simulation {
         let broker = self.brokers.get_mut(&id).expect("it is one of them");
         let slot = broker.slot(key).expect("it is open");
         let mut inputs = slot.following.reports();
-        if role.leads().is_some()
+        if role.leading_epoch().is_some()
             && let Some(lost) = self.check.leads(key, role.epoch(), &slot.replica)
         {
             self.lose(key, &lost);
@@ -358,7 +358,7 @@ impl Slot {
             config,
             role,
             following: Following::default(),
-            condition: Condition::Sound,
+            condition: Condition::Healthy,
             appends: BTreeMap::new(),
         }
     }

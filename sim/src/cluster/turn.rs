@@ -3,11 +3,11 @@
 
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{ChangeInSync, Command, InSyncChange};
-use headwater_core::replica::{Acks, Input, Outcome, Output, ProposedInSync, Refusal, Ticket};
+use headwater_core::replica::{Acks, Input, Outcome, Output, ProposedInSync, Rejection, Ticket};
 use headwater_log::PartitionKey;
 
 use super::broker::Process;
-use super::clients::{Answer, Produce, Produced};
+use super::clients::{Produce, Produced, Response};
 use super::simulation::Simulation;
 
 impl Simulation {
@@ -24,17 +24,17 @@ impl Simulation {
             Some((ticket, storage.slots.get_mut(&produce.key)?))
         });
         let Some((ticket, slot)) = slot.filter(|_| !is_stopping) else {
-            return self.refuse(id, produce);
+            return self.reject(id, produce);
         };
         let (key, append) = (produce.key, produce.append(ticket));
         slot.appends.insert(ticket, produce);
         self.turn(id, key, vec![Input::Append(append)]);
     }
 
-    fn refuse(&mut self, id: BrokerId, produce: Produce) {
-        self.answer(Answer::Produced(Produced {
+    fn reject(&mut self, id: BrokerId, produce: Produce) {
+        self.answer(Response::Produced(Produced {
             by: id,
-            result: Err(Refusal::NotLeader),
+            result: Err(Rejection::NotLeader),
             leader: None,
             produce,
         }));
@@ -51,7 +51,7 @@ impl Simulation {
         let Some(slot) = storage.and_then(|storage| storage.slots.get_mut(&key)) else {
             return;
         };
-        let outputs = slot.replica.turn(&context, inputs);
+        let outputs = slot.replica.step(&context, inputs);
         let broker = self.brokers.get_mut(&id).expect("it is one of them");
         let slot = broker.slot(key).expect("it is open");
         self.check.replica(id, key, slot);
@@ -67,14 +67,14 @@ impl Simulation {
         match output {
             Output::Complete(ticket, result) => self.completed(id, key, ticket, result),
             Output::NeedSync => storage.rounds.sync(key),
-            Output::BeginEpoch(job) => storage.rounds.next.epochs.push(job),
+            Output::StartEpoch(job) => storage.rounds.next.epochs.push(job),
             Output::MoveStart(job) => storage.rounds.next.starts.push(job),
             Output::NeedTruncate => storage.rounds.cut(key),
             Output::NeedReclaim => {
                 let slot = storage.slots.get_mut(&key).expect("it is open");
                 while slot.replica.reclaim(8).expect("the disk is well") {}
             }
-            Output::Published => {}
+            Output::Publish => {}
             Output::Fetch(fetch) => self.fetch(id, key, fetch),
             Output::ChangeInSync(proposed) => self.change_in_sync(id, key, proposed),
             Output::StorageFailed(error) => panic!("storage failed: {error}"),
@@ -86,7 +86,7 @@ impl Simulation {
         id: BrokerId,
         key: PartitionKey,
         ticket: Ticket,
-        result: Result<Outcome, Refusal>,
+        result: Result<Outcome, Rejection>,
     ) {
         let now_ms = self.now_ms;
         let process = self.process(id).expect("it has just taken a turn");
@@ -118,7 +118,7 @@ impl Simulation {
                 ),
             );
         }
-        self.answer(Answer::Produced(Produced {
+        self.answer(Response::Produced(Produced {
             by: id,
             result,
             leader,
@@ -132,7 +132,7 @@ impl Simulation {
             leader_epoch: proposed.leader_epoch,
             partition_epoch: proposed.partition_epoch,
             in_sync: proposed.in_sync,
-            resigns_for: proposed.resigns_for,
+            resign_in_favor_of: proposed.resign_in_favor_of,
         };
         let (broker, changes) = (id, vec![change]);
         self.propose(id, &Command::ChangeInSync(ChangeInSync { broker, changes }));

@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use headwater_core::group::{
-    Answer, Coordinator, GroupConfig, GroupKey, GroupSummary, Input, Output, Progress, Refusal,
-    Request,
+    Coordinator, GroupConfig, GroupKey, GroupSummary, Input, Output, Progress, Rejection, Request,
+    Response,
 };
-use headwater_core::replica::{Ticket, TurnContext};
+use headwater_core::replica::{StepContext, Ticket};
 use headwater_log::{Now, PartitionKey};
 use headwater_record::Offset;
 
@@ -48,7 +48,7 @@ pub(super) struct Broker {
     committed_ms: u64,
     pub(super) stopped_until_ms: u64,
     pub(super) storage_full: bool,
-    pub(super) refuse_append: bool,
+    pub(super) reject_append: bool,
 }
 
 impl Simulation {
@@ -85,8 +85,9 @@ impl Simulation {
             Request::Heartbeat(caller)
             | Request::Leave(caller)
             | Request::Commit {
-                by: Some(caller), ..
-            } => (caller.member.clone(), caller.joined),
+                caller: Some(caller),
+                ..
+            } => (caller.member.clone(), caller.join_epoch),
             _ => self.members[asked.place].session(),
         };
         self.note(format_args!("{} asks {:?}", session.0, asked.question));
@@ -102,7 +103,7 @@ impl Simulation {
         };
         self.broker.open.insert(ticket, open);
         if !self.is_coordinated() {
-            return self.say(Ticket(ticket), Err(Refusal::NotCoordinator));
+            return self.say(Ticket(ticket), Err(Rejection::NotCoordinator));
         }
         let group = self.groups[group].key.clone();
         let (ticket, request) = (Ticket(ticket), asked.request);
@@ -147,17 +148,20 @@ impl Simulation {
         let Some(coordinator) = &mut self.broker.coordinator else {
             return;
         };
-        for output in coordinator.turn(&context, inputs) {
+        for output in coordinator.step(&context, inputs) {
             match output {
-                Output::Append { at, batch } => {
-                    let refused = std::mem::take(&mut self.broker.refuse_append);
-                    if refused || !self.broker.log.append(at, &batch) {
+                Output::Append {
+                    base_offset: at,
+                    batch,
+                } => {
+                    let rejected = std::mem::take(&mut self.broker.reject_append);
+                    if rejected || !self.broker.log.append(at, &batch) {
                         self.strike("an append failed");
                         return self.depose();
                     }
                     self.replicate();
                 }
-                Output::Answer(ticket, result) => self.say(ticket, result),
+                Output::Response(ticket, result) => self.say(ticket, result),
                 Output::Assigned { group, member, .. } => {
                     let is_it = |known: &&super::member::Member| known.id == member;
                     let place = self.members.iter().position(|known| is_it(&known));
@@ -168,7 +172,7 @@ impl Simulation {
                         self.after(1, Event::News(place));
                     }
                 }
-                Output::MoveStart(start) => {
+                Output::AdvanceLogStart(start) => {
                     self.broker.log.move_start(start);
                     self.note(format_args!("the log starts at {start}"));
                     if self.strikes("a coordinator was killed as the log start moved", 300) {
@@ -193,15 +197,15 @@ impl Simulation {
         self.after(committed_ms - self.now_ms, Event::Committed { term, end });
     }
 
-    fn context(&self) -> TurnContext {
-        TurnContext {
+    fn context(&self) -> StepContext {
+        StepContext {
             now: Now {
                 monotonic_ms: self.now_ms,
                 wall_ms: EPOCH_MS + self.now_ms as i64,
             },
             storage_full: self.broker.storage_full,
             wall_clock_suspect: false,
-            cut_off: false,
+            lease_expired: false,
             within_grace: false,
         }
     }
@@ -245,7 +249,7 @@ impl Simulation {
     }
 
     /// Sends a response, and checks that it is correct at this moment.
-    fn say(&mut self, ticket: Ticket, result: Result<Answer, Refusal>) {
+    fn say(&mut self, ticket: Ticket, result: Result<Response, Rejection>) {
         let Some(open) = self.broker.open.remove(&ticket.0) else {
             return self.say_classic(ticket, result);
         };
@@ -253,7 +257,7 @@ impl Simulation {
             self.check.heard(&open.session, open.turn);
         }
         match (&open.question, &result) {
-            (Question::Commit { number, places, .. }, Ok(Answer::Partitions(results))) => {
+            (Question::Commit { number, places, .. }, Ok(Response::Partitions(results))) => {
                 for ((partition, offset), result) in places.iter().zip(results) {
                     if result.is_ok() {
                         let (number, offset) = (*number, *offset);
@@ -262,7 +266,7 @@ impl Simulation {
                     }
                 }
             }
-            (Question::Fetch { .. }, Ok(Answer::Offsets(offsets))) => {
+            (Question::Fetch { .. }, Ok(Response::Offsets(offsets))) => {
                 let there = offsets
                     .iter()
                     .filter(|(partition, _)| self.topics.has(*partition));
@@ -271,7 +275,7 @@ impl Simulation {
                         Progress::Committed(committed) => {
                             committed.metadata.parse().expect("it was a number")
                         }
-                        Progress::Nowhere | Progress::Added => 0,
+                        Progress::NoOffset | Progress::NewPartition => 0,
                     };
                     let least = open.least.get(partition).copied().unwrap_or_default();
                     self.check.finds((open.group, *partition), number, least);
@@ -301,7 +305,7 @@ impl Simulation {
     pub(super) fn depose(&mut self) {
         if let Some(coordinator) = self.broker.coordinator.take() {
             for output in coordinator.abandon() {
-                if let Output::Answer(ticket, result) = output {
+                if let Output::Response(ticket, result) = output {
                     self.say(ticket, result);
                 }
             }
@@ -350,11 +354,11 @@ impl Simulation {
         };
         let context = self.context();
         let coordinator = self.broker.coordinator.as_mut()?;
-        let mut outputs = coordinator.turn(&context, [question]);
+        let mut outputs = coordinator.step(&context, [question]);
         let committed = Input::Committed(coordinator.log_end());
-        outputs.extend(coordinator.turn(&context, [committed]));
+        outputs.extend(coordinator.step(&context, [committed]));
         outputs.into_iter().find_map(|output| match output {
-            Output::Answer(_, Ok(Answer::Group(description))) => Some(description.summary),
+            Output::Response(_, Ok(Response::Group(description))) => Some(description.summary),
             _ => None,
         })
     }
@@ -369,7 +373,7 @@ impl Simulation {
             Err(error) => return self.check.fail(error.to_string()),
         };
         let config = GroupConfig {
-            log_bytes_rewrite: 0,
+            rewrite_threshold_bytes: 0,
             ..GroupConfig::default()
         };
         let (topology, context) = (self.topics.topology(), self.context());

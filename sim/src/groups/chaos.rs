@@ -33,7 +33,7 @@ impl Simulation {
             }
             12 if self.strikes("the disk was full", 400) => self.broker.storage_full = true,
             12 => self.broker.storage_full = false,
-            13 if self.strikes("an append was refused", 300) => self.broker.refuse_append = true,
+            13 if self.strikes("an append was refused", 300) => self.broker.reject_append = true,
             13 => self.change_topics(),
             _ => {}
         }
@@ -76,7 +76,7 @@ impl Simulation {
     pub(super) fn calm_down(&mut self) {
         self.calm = true;
         self.broker.storage_full = false;
-        self.broker.refuse_append = false;
+        self.broker.reject_append = false;
         self.broker.stopped_until_ms = 0;
         for number in 0..self.groups.len() {
             let place = self

@@ -5,8 +5,8 @@ mod reading;
 use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_core::group::{
-    Answer, Assignment, Assignor, Caller, Client, GroupEpoch, InstanceId, Join, MemberId, Refusal,
-    Request, Subscription,
+    Assignment, Assignor, Caller, Client, GroupEpoch, InstanceId, Join, MemberId, Rejection,
+    Request, Response, Subscription,
 };
 use headwater_log::PartitionKey;
 
@@ -90,7 +90,7 @@ impl Member {
         Caller {
             member: self.id.clone(),
             instance: self.instance.clone(),
-            joined: self.joined.unwrap_or_default(),
+            join_epoch: self.joined.unwrap_or_default(),
             epoch: self.epoch,
         }
     }
@@ -234,10 +234,10 @@ impl Simulation {
             member.asking = false;
         }
         match said.result {
-            Ok(Answer::Joined {
-                joined,
+            Ok(Response::Joined {
+                join_epoch: joined,
                 assignment,
-                kept,
+                retained: kept,
             }) => {
                 let gone = member
                     .reading
@@ -253,7 +253,7 @@ impl Simulation {
                 self.beat(place);
                 self.read_assigned(place);
             }
-            Ok(Answer::Heartbeat(Some(assignment))) => {
+            Ok(Response::Heartbeat(Some(assignment))) => {
                 let known = member
                     .next
                     .as_ref()
@@ -263,8 +263,8 @@ impl Simulation {
                     self.members[place].next = Some((assignment, turn, finished_ms));
                 }
             }
-            Ok(Answer::Offsets(offsets)) => self.begin_partitions(place, &question, offsets),
-            Ok(Answer::Partitions(results)) => {
+            Ok(Response::Offsets(offsets)) => self.begin_partitions(place, &question, offsets),
+            Ok(Response::Partitions(results)) => {
                 if let Question::Commit {
                     places,
                     why: Why::Begin,
@@ -278,9 +278,11 @@ impl Simulation {
                     begun.for_each(|((partition, at), _)| self.read(place, partition, at));
                 }
             }
-            Ok(_) | Err(Refusal::StorageFull) => {}
+            Ok(_) | Err(Rejection::StorageFull) => {}
             // A join from one of its earlier connections may have arrived last.
-            Err(Refusal::NotCoordinator | Refusal::StaleConnection { .. }) => member.heard_ms = 0,
+            Err(Rejection::NotCoordinator | Rejection::StaleConnection { .. }) => {
+                member.heard_ms = 0
+            }
             // The member was removed or replaced. Others reread what it has read since its last
             // commit.
             Err(_) => self.begin(place),

@@ -1,6 +1,6 @@
 //! Messages between members and the broker, with the context that the checks need.
 
-use headwater_core::group::{Answer, GroupEpoch, Refusal, Request};
+use headwater_core::group::{GroupEpoch, Rejection, Request, Response};
 use headwater_log::PartitionKey;
 
 use super::check::Turn;
@@ -49,5 +49,5 @@ pub(super) struct Said {
     pub(super) question: Question,
     /// The coordinator step that processed the request.
     pub(super) turn: Turn,
-    pub(super) result: Result<Answer, Refusal>,
+    pub(super) result: Result<Response, Rejection>,
 }

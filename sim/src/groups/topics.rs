@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use headwater_core::group::{TopicShape, Topology};
+use headwater_core::group::{TopicInfo, Topology};
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::names::TopicName;
 use headwater_log::PartitionKey;
@@ -13,7 +13,7 @@ use crate::rng::Rng;
 /// The topics of a run.
 #[derive(Debug, Default)]
 pub(super) struct Topics {
-    topics: BTreeMap<TopicName, TopicShape>,
+    topics: BTreeMap<TopicName, TopicInfo>,
     records: BTreeMap<PartitionKey, u64>,
 }
 
@@ -25,7 +25,7 @@ impl Topics {
     /// Creates a topic, replacing any with the same name.
     pub(super) fn create(&mut self, rng: &mut Rng, name: TopicName, partitions: u32) {
         let id = TopicId(rng.uuid());
-        self.topics.insert(name, TopicShape { id, partitions });
+        self.topics.insert(name, TopicInfo { id, partitions });
     }
 
     /// Adds partitions to a topic.
@@ -47,7 +47,7 @@ impl Topics {
     /// Returns all partitions of the named topics that exist.
     pub(super) fn partitions(&self, names: &[TopicName]) -> Vec<PartitionKey> {
         let shapes = names.iter().filter_map(|name| self.topics.get(name));
-        let keys = |shape: &TopicShape| {
+        let keys = |shape: &TopicInfo| {
             let id = shape.id;
             (0..shape.partitions).map(move |index| id.partition(PartitionIdx(index)))
         };

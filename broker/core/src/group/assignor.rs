@@ -22,61 +22,65 @@ pub enum Assignor {
 }
 
 /// A topic to assign. Members are identified by index.
-pub(super) struct Shared {
+pub(super) struct SubscribedTopic {
     pub(super) topic: TopicId,
     pub(super) partitions: u32,
     /// Subscribers in ascending order. Never empty.
     pub(super) members: Vec<usize>,
 }
 
-impl Shared {
+impl SubscribedTopic {
     fn keys(&self) -> impl Iterator<Item = PartitionKey> {
         (0..self.partitions).map(|index| self.topic.partition(PartitionIdx(index)))
     }
 }
 
 /// The owner of each partition.
-pub(super) type Division = BTreeMap<PartitionKey, usize>;
+pub(super) type TargetAssignment = BTreeMap<PartitionKey, usize>;
 
 impl Assignor {
     /// Assigns the partitions of all topics to their subscribers. Only [`Assignor::Sticky`] uses
     /// the `current` assignment.
-    pub(super) fn divide(self, topics: &[Shared], present: &Division) -> Division {
+    pub(super) fn assign(
+        self,
+        topics: &[SubscribedTopic],
+        current: &TargetAssignment,
+    ) -> TargetAssignment {
         match self {
-            Assignor::Sticky => sticky::divide(topics, present),
+            Assignor::Sticky => sticky::assign(topics, current),
             Assignor::Range => topics.iter().flat_map(range).collect(),
             Assignor::RoundRobin => round_robin(topics),
         }
     }
 }
 
-fn range(topic: &Shared) -> impl Iterator<Item = (PartitionKey, usize)> {
-    let readers = topic.members.len();
-    let (each, more) = (
-        topic.partitions as usize / readers,
-        topic.partitions as usize % readers,
+fn range(topic: &SubscribedTopic) -> impl Iterator<Item = (PartitionKey, usize)> {
+    let subscribers = topic.members.len();
+    let (per_member, remainder) = (
+        topic.partitions as usize / subscribers,
+        topic.partitions as usize % subscribers,
     );
     let shares = topic.members.iter().enumerate();
-    let owners = shares.flat_map(move |(place, &member)| {
-        std::iter::repeat_n(member, each + usize::from(place < more))
+    let owners = shares.flat_map(move |(position, &member)| {
+        std::iter::repeat_n(member, per_member + usize::from(position < remainder))
     });
     topic.keys().zip(owners)
 }
 
-fn round_robin(topics: &[Shared]) -> Division {
+fn round_robin(topics: &[SubscribedTopic]) -> TargetAssignment {
     let mut next = 0;
-    let mut division = Division::new();
+    let mut assignment = TargetAssignment::new();
     for topic in topics {
         for key in topic.keys() {
-            let later = topic.members.iter().find(|&&member| member >= next);
-            let member = *later
+            let next_subscriber = topic.members.iter().find(|&&member| member >= next);
+            let member = *next_subscriber
                 .or(topic.members.first())
                 .expect("a topic has at least one subscriber");
-            division.insert(key, member);
+            assignment.insert(key, member);
             next = member + 1;
         }
     }
-    division
+    assignment
 }
 
 #[cfg(test)]
@@ -89,41 +93,42 @@ mod tests {
     const ALL: [Assignor; 3] = [Assignor::Sticky, Assignor::Range, Assignor::RoundRobin];
 
     /// Builds topics from partition counts and subscribers.
-    fn topics(shapes: &[(u32, &[usize])]) -> Vec<Shared> {
-        let shared = |(number, (partitions, members)): (usize, &(u32, &[usize]))| Shared {
-            topic: topic_id(number as u128 + 1),
-            partitions: *partitions,
-            members: members.to_vec(),
-        };
-        shapes.iter().enumerate().map(shared).collect()
+    fn topics(specs: &[(u32, &[usize])]) -> Vec<SubscribedTopic> {
+        let build_topic =
+            |(number, (partitions, members)): (usize, &(u32, &[usize]))| SubscribedTopic {
+                topic: topic_id(number as u128 + 1),
+                partitions: *partitions,
+                members: members.to_vec(),
+            };
+        specs.iter().enumerate().map(build_topic).collect()
     }
 
     /// Returns the owner of each partition, by topic.
-    fn owners(topics: &[Shared], division: &Division) -> Vec<Vec<usize>> {
-        let owners = |topic: &Shared| topic.keys().map(|key| division[&key]).collect();
+    fn owners(topics: &[SubscribedTopic], assignment: &TargetAssignment) -> Vec<Vec<usize>> {
+        let owners = |topic: &SubscribedTopic| topic.keys().map(|key| assignment[&key]).collect();
         topics.iter().map(owners).collect()
     }
 
-    fn loads(division: &Division) -> Vec<usize> {
-        let mut loads = vec![0; division.values().max().map_or(0, |last| last + 1)];
-        division.values().for_each(|&member| loads[member] += 1);
+    fn loads(assignment: &TargetAssignment) -> Vec<usize> {
+        let mut loads = vec![0; assignment.values().max().map_or(0, |last| last + 1)];
+        assignment.values().for_each(|&member| loads[member] += 1);
         loads
     }
 
     #[test]
-    fn range_gives_neighbours_and_the_same_numbers_of_each_topic() {
+    fn range_assigns_contiguous_and_copartitioned_ranges() {
         let topics = topics(&[(5, &[0, 1]), (5, &[0, 1]), (2, &[1])]);
-        let division = Assignor::Range.divide(&topics, &Division::new());
+        let assignment = Assignor::Range.assign(&topics, &TargetAssignment::new());
         let expected = [vec![0, 0, 0, 1, 1], vec![0, 0, 0, 1, 1], vec![1, 1]];
-        assert_eq!(owners(&topics, &division), expected);
+        assert_eq!(owners(&topics, &assignment), expected);
     }
 
     #[test]
-    fn round_robin_deals_across_topics_and_skips_who_does_not_subscribe() {
+    fn round_robin_rotates_across_topics_and_skips_non_subscribers() {
         let topics = topics(&[(4, &[0, 1, 2]), (3, &[0, 2])]);
-        let division = Assignor::RoundRobin.divide(&topics, &Division::new());
+        let assignment = Assignor::RoundRobin.assign(&topics, &TargetAssignment::new());
         assert_eq!(
-            owners(&topics, &division),
+            owners(&topics, &assignment),
             [vec![0, 1, 2, 0], vec![2, 0, 2]]
         );
     }
@@ -131,9 +136,9 @@ mod tests {
     #[test]
     fn sticky_moves_no_more_than_a_new_member_needs() {
         let two = topics(&[(20, &[0, 1])]);
-        let before = Assignor::Sticky.divide(&two, &Division::new());
+        let before = Assignor::Sticky.assign(&two, &TargetAssignment::new());
         let three = topics(&[(20, &[0, 1, 2])]);
-        let after = Assignor::Sticky.divide(&three, &before);
+        let after = Assignor::Sticky.assign(&three, &before);
         let moved = before
             .iter()
             .filter(|(key, member)| after[key] != **member)
@@ -142,11 +147,11 @@ mod tests {
     }
 
     #[test]
-    fn sticky_moves_only_what_a_gone_member_had() {
+    fn sticky_moves_only_partitions_of_a_departed_member() {
         let three = topics(&[(10, &[0, 1, 2]), (5, &[0, 1, 2])]);
-        let before = Assignor::Sticky.divide(&three, &Division::new());
+        let before = Assignor::Sticky.assign(&three, &TargetAssignment::new());
         let two = topics(&[(10, &[0, 2]), (5, &[0, 2])]);
-        let after = Assignor::Sticky.divide(&two, &before);
+        let after = Assignor::Sticky.assign(&two, &before);
         let stayed = before
             .iter()
             .all(|(key, member)| *member == 1 || after[key] == *member);
@@ -154,12 +159,12 @@ mod tests {
     }
 
     #[test]
-    fn sticky_evens_out_what_different_subscriptions_allow() {
+    fn sticky_balances_as_far_as_subscriptions_allow() {
         // Only member 0 subscribes to the first topic, so it gets no partition of the second.
         let topics = topics(&[(6, &[0]), (6, &[0, 1, 2])]);
-        let present = topics[1].keys().map(|key| (key, 0)).collect();
-        let division = Assignor::Sticky.divide(&topics, &present);
-        assert_eq!(loads(&division), [6, 3, 3]);
+        let current = topics[1].keys().map(|key| (key, 0)).collect();
+        let assignment = Assignor::Sticky.assign(&topics, &current);
+        assert_eq!(loads(&assignment), [6, 3, 3]);
     }
 
     fn group() -> impl Strategy<Value = Vec<(u32, Vec<usize>)>> {
@@ -168,28 +173,28 @@ mod tests {
         proptest::collection::vec((0..12_u32, members), 1..5)
     }
 
-    fn shared(group: &[(u32, Vec<usize>)]) -> Vec<Shared> {
-        let shapes: Vec<_> = group
+    fn subscribed_topics(group: &[(u32, Vec<usize>)]) -> Vec<SubscribedTopic> {
+        let specs: Vec<_> = group
             .iter()
             .map(|(count, members)| (*count, &members[..]))
             .collect();
-        topics(&shapes)
+        topics(&specs)
     }
 
     proptest! {
         #[test]
         fn every_partition_has_one_member_that_subscribes_to_it(before in group(), after in group()) {
             for assignor in ALL {
-                let present = assignor.divide(&shared(&before), &Division::new());
-                let topics = shared(&after);
-                let division = assignor.divide(&topics, &present);
+                let current = assignor.assign(&subscribed_topics(&before), &TargetAssignment::new());
+                let topics = subscribed_topics(&after);
+                let assignment = assignor.assign(&topics, &current);
                 let count: u32 = after.iter().map(|(partitions, _)| partitions).sum();
-                prop_assert_eq!(division.len(), count as usize);
-                for (topic, owners) in topics.iter().zip(owners(&topics, &division)) {
+                prop_assert_eq!(assignment.len(), count as usize);
+                for (topic, owners) in topics.iter().zip(owners(&topics, &assignment)) {
                     prop_assert!(owners.iter().all(|owner| topic.members.contains(owner)));
                 }
-                let again = assignor.divide(&topics, &division);
-                prop_assert_eq!(division, again, "reassigning must move nothing");
+                let again = assignor.assign(&topics, &assignment);
+                prop_assert_eq!(assignment, again, "reassigning must move nothing");
             }
         }
 
@@ -200,11 +205,11 @@ mod tests {
             let group = |members: usize| {
                 let members: Vec<_> = (0..members).collect();
                 let shape = |&count: &u32| (count, members.clone());
-                shared(&counts.iter().map(shape).collect::<Vec<_>>())
+                subscribed_topics(&counts.iter().map(shape).collect::<Vec<_>>())
             };
-            let present = Assignor::Sticky.divide(&group(before), &Division::new());
-            let division = Assignor::Sticky.divide(&group(after), &present);
-            let mut loads = loads(&division);
+            let current = Assignor::Sticky.assign(&group(before), &TargetAssignment::new());
+            let assignment = Assignor::Sticky.assign(&group(after), &current);
+            let mut loads = loads(&assignment);
             loads.resize(after, 0);
             let spread = loads.iter().max().unwrap() - loads.iter().min().unwrap();
             prop_assert!(spread <= 1, "{:?}", loads);

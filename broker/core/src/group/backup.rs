@@ -51,8 +51,8 @@ impl GroupOffsets {
     /// # Errors
     /// Fails if a name, id or offset is invalid.
     pub fn decode(bytes: &[u8]) -> Result<Vec<GroupOffsets>, WireError> {
-        let malformed = |what: &str, found: &dyn std::fmt::Display| {
-            WireError::Malformed(format!("{what}: {found}"))
+        let malformed = |field: &str, value: &dyn std::fmt::Display| {
+            WireError::Malformed(format!("{field}: {value}"))
         };
         let message = pb::Backup::decode(bytes).map_err(|error| malformed("offsets", &error))?;
         let offset = |message: pb::OffsetBackup| {
@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn offsets_are_read_as_they_were_written() {
+    fn offsets_round_trip() {
         let partition = PartitionKey {
             topic: Uuid::from_u128(7),
             index: 3,

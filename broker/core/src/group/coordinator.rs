@@ -6,19 +6,19 @@ use std::sync::Arc;
 use headwater_record::Offset;
 
 use super::classic::{ClassicGroup, ClassicGroups};
-use super::effect::{Answer, Input, Output, Refusal, Request};
 use super::key::{GroupEpoch, GroupKey};
 use super::limits::{
-    FIRST_REBALANCE_DELAY_MS_DEFAULT, LOG_BYTES_REWRITE_DEFAULT, OFFSETS_RETENTION_MS_DEFAULT,
-    STANDSTILL_MS, STATE_BYTES_MAX_DEFAULT,
+    FIRST_REBALANCE_DELAY_MS_DEFAULT, OFFSETS_RETENTION_MS_DEFAULT,
+    REWRITE_THRESHOLD_BYTES_DEFAULT, STALL_THRESHOLD_MS, STATE_BYTES_MAX_DEFAULT,
 };
 use super::memory::MemoryContext;
+use super::messages::{Input, Output, Rejection, Request, Response};
 use super::outbox::Outbox;
 use super::record::encode;
 use super::replay::Replay;
 use super::state::{Change, Groups};
 use super::topology::Topology;
-use crate::replica::{Ticket, TurnContext};
+use crate::replica::{StepContext, Ticket};
 
 /// Settings of a coordinator.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -29,7 +29,7 @@ pub struct GroupConfig {
     /// Memory limit for the groups of all coordinators on this broker. It restricts only growth.
     pub state_bytes_max: usize,
     /// Groups are rewritten once the log exceeds both this size and three times their own size.
-    pub log_bytes_rewrite: u64,
+    pub rewrite_threshold_bytes: u64,
     /// Time that the initial rebalance of a classic group waits for more members.
     pub first_rebalance_delay_ms: u64,
 }
@@ -39,7 +39,7 @@ impl Default for GroupConfig {
         GroupConfig {
             offsets_retention_ms: OFFSETS_RETENTION_MS_DEFAULT,
             state_bytes_max: STATE_BYTES_MAX_DEFAULT,
-            log_bytes_rewrite: LOG_BYTES_REWRITE_DEFAULT,
+            rewrite_threshold_bytes: REWRITE_THRESHOLD_BYTES_DEFAULT,
             first_rebalance_delay_ms: FIRST_REBALANCE_DELAY_MS_DEFAULT,
         }
     }
@@ -55,16 +55,16 @@ pub struct Coordinator {
     pub(super) classic: ClassicGroups,
     pub(super) outbox: Outbox,
     pub(super) topology: Arc<Topology>,
-    /// Incremented on each topology change, see [`super::state::Group::divided`].
-    pub(super) topology_number: u64,
+    /// Incremented on each topology change, see [`super::state::Group::assigned_topology`].
+    pub(super) topology_version: u64,
     /// Groups ordered by their next deadline.
     pub(super) timers: BTreeSet<(u64, GroupKey)>,
     /// Monotonic time before which no session timeout starts, because the coordinator could not
     /// receive heartbeats earlier.
-    pub(super) heard_from_ms: u64,
+    pub(super) sessions_start_ms: u64,
     pub(super) rewrite: Option<Rewrite>,
     /// Context of the current step.
-    pub(super) context: TurnContext,
+    pub(super) context: StepContext,
     pub(super) memory: MemoryContext,
     /// Memory of the groups when they were read from the log or restored.
     pub(super) loaded_bytes: usize,
@@ -91,7 +91,7 @@ impl Coordinator {
         config: GroupConfig,
         replay: Replay,
         topology: Arc<Topology>,
-        context: &TurnContext,
+        context: &StepContext,
     ) -> Coordinator {
         let mut coordinator = Coordinator {
             config,
@@ -99,9 +99,9 @@ impl Coordinator {
             classic: ClassicGroups::default(),
             outbox: Outbox::new(replay.end, replay.log_bytes),
             topology,
-            topology_number: 1,
+            topology_version: 1,
             timers: BTreeSet::new(),
-            heard_from_ms: context.now.monotonic_ms,
+            sessions_start_ms: context.now.monotonic_ms,
             rewrite: None,
             context: *context,
             memory: MemoryContext::default(),
@@ -114,22 +114,22 @@ impl Coordinator {
     }
 
     /// Applies the inputs in order and returns the resulting outputs.
-    pub fn turn(
+    pub fn step(
         &mut self,
-        context: &TurnContext,
+        context: &StepContext,
         inputs: impl IntoIterator<Item = Input>,
     ) -> Vec<Output> {
         let now_ms = context.now.monotonic_ms;
-        if context.cut_off || now_ms >= self.context.now.monotonic_ms + STANDSTILL_MS {
-            self.heard_from_ms = now_ms;
+        if context.lease_expired || now_ms >= self.context.now.monotonic_ms + STALL_THRESHOLD_MS {
+            self.sessions_start_ms = now_ms;
         }
         self.context = *context;
         let log_bytes = self.outbox.log_bytes();
         for input in inputs {
             self.apply(input);
         }
-        if !context.cut_off {
-            self.look_after_due();
+        if !context.lease_expired {
+            self.fire_due_timers();
             self.rewrite(log_bytes);
         }
         self.outbox.take()
@@ -138,8 +138,8 @@ impl Coordinator {
     /// Shuts down after a failed append or a loss of leadership. All pending requests are rejected,
     /// though their records may be in the log. The next leader replays the log.
     pub fn abandon(self) -> Vec<Output> {
-        let refuse = |ticket| Output::Answer(ticket, Err(Refusal::NotCoordinator));
-        let waiting = self.classic.waiting().map(refuse);
+        let reject = |ticket| Output::Response(ticket, Err(Rejection::NotCoordinator));
+        let waiting = self.classic.pending_tickets().map(reject);
         let mut outputs: Vec<_> = waiting.collect();
         outputs.extend(self.outbox.abandon());
         outputs
@@ -153,20 +153,22 @@ impl Coordinator {
     fn apply(&mut self, input: Input) {
         match input {
             // Another broker may coordinate these groups by now.
-            Input::Request { ticket, .. } | Input::List { ticket, .. } if self.context.cut_off => {
-                let refused = Output::Answer(ticket, Err(Refusal::NotCoordinator));
-                self.outbox.after(Offset::ZERO, refused);
+            Input::Request { ticket, .. } | Input::List { ticket, .. }
+                if self.context.lease_expired =>
+            {
+                let rejected = Output::Response(ticket, Err(Rejection::NotCoordinator));
+                self.outbox.release_after(Offset::ZERO, rejected);
             }
             Input::Request {
                 ticket,
                 group,
                 request,
             } => {
-                if let Some(result) = self.request(ticket, &group, request).transpose() {
-                    self.answer(ticket, &group, result);
+                if let Some(result) = self.handle_request(ticket, &group, request).transpose() {
+                    self.respond(ticket, &group, result);
                 }
             }
-            Input::GivenUp(ticket) => self.give_up(ticket),
+            Input::Cancelled(ticket) => self.cancel_request(ticket),
             Input::List {
                 ticket,
                 namespace,
@@ -174,61 +176,65 @@ impl Coordinator {
                 max,
             } => {
                 let groups = self.list(namespace.as_deref(), after.as_ref(), max);
-                let answer = Output::Answer(ticket, Ok(Answer::Groups(groups)));
-                self.outbox.after(self.outbox.end(), answer);
+                let response = Output::Response(ticket, Ok(Response::Groups(groups)));
+                self.outbox.release_after(self.outbox.end(), response);
             }
-            Input::Committed(high_watermark) => self.outbox.committed(high_watermark),
+            Input::Committed(high_watermark) => self.outbox.advance_committed(high_watermark),
             Input::Topology(topology) => {
                 self.topology = topology;
-                self.topology_number += 1;
+                self.topology_version += 1;
             }
             Input::Tick => {}
         }
     }
 
     /// Sends a response once all records written for the group are committed.
-    pub(super) fn answer(
+    pub(super) fn respond(
         &mut self,
         ticket: Ticket,
         group: &GroupKey,
-        result: Result<Answer, Refusal>,
+        result: Result<Response, Rejection>,
     ) {
-        let known = self.groups.get(group);
+        let existing = self.groups.get(group);
         // A response about a missing group depends on the record that removed it.
-        let after = known.map_or(self.outbox.end(), |group| group.written);
-        self.outbox.after(after, Output::Answer(ticket, result));
+        let after = existing.map_or(self.outbox.end(), |group| group.written_end);
+        self.outbox
+            .release_after(after, Output::Response(ticket, result));
     }
 
     /// Restores classic groups from their persisted generations.
     fn restore_classic(&mut self) {
         let now_ms = self.context.now.monotonic_ms;
-        for (key, group) in self.groups.behind(None) {
+        for (key, group) in self.groups.after(None) {
             if let Some(generation) = &group.generation {
-                let restored = ClassicGroup::restored(generation, group.epoch, now_ms);
+                let restored = ClassicGroup::restore(generation, group.epoch, now_ms);
                 self.classic.put(key, restored);
             }
         }
     }
 
     /// Handles a request. Returns `None` if the response is deferred.
-    fn request(
+    fn handle_request(
         &mut self,
         ticket: Ticket,
         group: &GroupKey,
         request: Request,
-    ) -> Result<Option<Answer>, Refusal> {
-        let answer = match request {
-            Request::Classic(request) => return self.ask_classic(ticket, group, request),
+    ) -> Result<Option<Response>, Rejection> {
+        let response = match request {
+            Request::Classic(request) => return self.handle_classic(ticket, group, request),
             Request::Join(join) => self.join(group, *join),
             Request::Heartbeat(caller) => self.heartbeat(group, &caller),
             Request::Leave(caller) => self.leave(group, &caller),
-            Request::Commit { by, offsets } => self.commit(group, by.as_ref(), offsets),
+            Request::Commit {
+                caller: by,
+                offsets,
+            } => self.commit(group, by.as_ref(), offsets),
             Request::FetchOffsets { partitions } => Ok(self.fetch_offsets(group, partitions)),
             Request::DeleteOffsets(partitions) => self.delete_offsets(group, &partitions),
             Request::Describe => self.describe(group),
             Request::Delete => self.delete(group),
         };
-        answer.map(Some)
+        response.map(Some)
     }
 
     /// Writes a change to the log and applies it.
@@ -242,14 +248,14 @@ impl Coordinator {
     /// at least one record, so that is higher than any epoch of an earlier group with the same
     /// name.
     pub(super) fn epoch(&self, group: &GroupKey) -> GroupEpoch {
-        let known = self.groups.get(group).map(|group| group.epoch);
-        known.unwrap_or_else(|| GroupEpoch(self.outbox.end().get()))
+        let current = self.groups.get(group).map(|group| group.epoch);
+        current.unwrap_or_else(|| GroupEpoch(self.outbox.end().get()))
     }
 
     /// Rejects writes while the disk is full.
-    pub(super) fn check_storage(&self) -> Result<(), Refusal> {
+    pub(super) fn check_storage(&self) -> Result<(), Rejection> {
         match self.context.storage_full {
-            true => Err(Refusal::StorageFull),
+            true => Err(Rejection::StorageFull),
             false => Ok(()),
         }
     }

@@ -5,21 +5,21 @@ use headwater_log::PartitionKey;
 use super::classic::ClassicGroup;
 use super::coordinator::Coordinator;
 use super::description::{GroupDescription, GroupState, GroupSummary, MemberDescription};
-use super::effect::{Answer, Refusal};
 use super::key::GroupKey;
+use super::messages::{Rejection, Response};
 use super::state::{CommittedOffset, Group};
 
 impl Group {
     pub(super) fn offsets(&self) -> impl Iterator<Item = (PartitionKey, &CommittedOffset)> {
-        self.topics.iter().flat_map(|(topic, known)| {
-            let offsets = known.offsets.iter();
+        self.topics.iter().flat_map(|(topic, state)| {
+            let offsets = state.offsets.iter();
             offsets.map(|(index, offset)| (topic.partition(*index), offset))
         })
     }
 
     fn state(&self) -> GroupState {
         let mut members = self.members.values();
-        match members.any(|member| member.revoking_ms.is_some()) {
+        match members.any(|member| member.revoking_since_ms.is_some()) {
             _ if self.members.is_empty() => GroupState::Empty,
             true => GroupState::Reconciling,
             false => GroupState::Stable,
@@ -29,14 +29,14 @@ impl Group {
     fn describe(&self, key: &GroupKey, classic: Option<&ClassicGroup>) -> GroupDescription {
         let members = self.members.iter().map(|(id, member)| MemberDescription {
             id: id.clone(),
-            instance: member.kept.instance.clone(),
-            client: member.kept.client.clone(),
-            subscription: member.kept.subscription.clone(),
-            session_timeout_ms: member.kept.session_timeout_ms,
-            rebalance_timeout_ms: member.kept.rebalance_timeout_ms,
-            epoch: member.kept.epoch,
-            assigned: member.kept.assigned().collect(),
-            revoking: member.kept.revoking().collect(),
+            instance: member.membership.instance.clone(),
+            client: member.membership.client.clone(),
+            subscription: member.membership.subscription.clone(),
+            session_timeout_ms: member.membership.session_timeout_ms,
+            rebalance_timeout_ms: member.membership.rebalance_timeout_ms,
+            epoch: member.membership.epoch,
+            assigned: member.membership.assigned().collect(),
+            revoking: member.membership.revoking().collect(),
             classic: None,
         });
         let (summary, members) = match classic {
@@ -49,7 +49,7 @@ impl Group {
             offsets: self
                 .offsets()
                 .filter(|(_, offset)| offset.sentinel.is_none())
-                .map(|(at, offset)| (at, offset.clone()))
+                .map(|(partition, offset)| (partition, offset.clone()))
                 .collect(),
         }
     }
@@ -63,7 +63,7 @@ impl Group {
             assignor: self.assignor(),
             members: self.members.len(),
             empty_since_ms: self.empty_since_ms,
-            agreed: None,
+            classic_protocol: None,
         }
     }
 }
@@ -75,7 +75,7 @@ impl Coordinator {
         after: Option<&GroupKey>,
         max: usize,
     ) -> Vec<GroupDescription> {
-        let groups = self.groups.behind(after);
+        let groups = self.groups.after(after);
         let wanted =
             groups.filter(|(key, _)| namespace.is_none_or(|wanted| key.namespace() == wanted));
         wanted
@@ -84,23 +84,23 @@ impl Coordinator {
             .collect()
     }
 
-    pub(super) fn describe(&mut self, key: &GroupKey) -> Result<Answer, Refusal> {
+    pub(super) fn describe(&mut self, key: &GroupKey) -> Result<Response, Rejection> {
         self.refresh(key);
         let group = self
             .groups
             .get(key)
-            .ok_or_else(|| Refusal::GroupNotFound { group: key.clone() })?;
+            .ok_or_else(|| Rejection::GroupNotFound { group: key.clone() })?;
         let description = group.describe(key, self.classic.get(key));
-        Ok(Answer::Group(Box::new(description)))
+        Ok(Response::Group(Box::new(description)))
     }
 
-    pub(super) fn delete(&mut self, key: &GroupKey) -> Result<Answer, Refusal> {
+    pub(super) fn delete(&mut self, key: &GroupKey) -> Result<Response, Rejection> {
         self.check_empty(key)?;
         self.check_storage()?;
         if self.groups.get(key).is_none() {
-            return Err(Refusal::GroupNotFound { group: key.clone() });
+            return Err(Rejection::GroupNotFound { group: key.clone() });
         }
         self.remove(key);
-        Ok(Answer::Done)
+        Ok(Response::Done)
     }
 }

@@ -34,12 +34,12 @@ pub struct GroupSummary {
     /// Unix time at which the group became empty.
     pub empty_since_ms: Option<i64>,
     /// Set for a classic group with members.
-    pub agreed: Option<Agreed>,
+    pub classic_protocol: Option<ClassicProtocol>,
 }
 
 /// The protocol that the members of a classic group use.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Agreed {
+pub struct ClassicProtocol {
     /// For example `consumer` or `connect`.
     pub protocol_type: String,
     /// The protocol that most members prefer among those that all support. Empty before the first
@@ -75,12 +75,12 @@ pub struct MemberDescription {
     /// Revoked partitions that the member has not released yet.
     pub revoking: Vec<PartitionKey>,
     /// Set for members of a classic group.
-    pub classic: Option<ClassicTexts>,
+    pub classic: Option<ClassicPayloads>,
 }
 
 /// The opaque bytes that the members of a classic group exchange.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ClassicTexts {
+pub struct ClassicPayloads {
     /// The member's metadata for the selected protocol.
     pub metadata: Bytes,
     /// The assignment from the leader.

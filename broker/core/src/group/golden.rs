@@ -6,10 +6,10 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use super::assignor::Assignor;
 use super::backup::GroupOffsets;
-use super::classic::{Assigned, Generation, Profile, Share};
+use super::classic::{Generation, GenerationMember, MemberAssignment, MemberProfile};
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
 use super::record::{decode, encode};
-use super::state::{Change, Client, CommittedOffset, GroupKind, Hold, Membership};
+use super::state::{Change, Client, CommittedOffset, GroupKind, Membership, Ownership};
 use super::subscription::{Subscription, TopicPattern};
 use crate::golden::check;
 use crate::ids::PartitionIdx;
@@ -46,7 +46,7 @@ fn committed(sentinel: Option<i64>) -> CommittedOffset {
 fn member(assignor: Assignor) -> Change {
     let topics = vec![name("orders"), name("returns")];
     let pattern = TopicPattern::parse("audit.*", "shop").unwrap();
-    let hold = Hold {
+    let hold = Ownership {
         since: GroupEpoch(13),
         revoked: Some(GroupEpoch(14)),
     };
@@ -57,24 +57,24 @@ fn member(assignor: Assignor) -> Change {
         assignor,
         session_timeout_ms: 45_000,
         rebalance_timeout_ms: 300_000,
-        joined: GroupEpoch(11),
+        join_epoch: GroupEpoch(11),
         epoch: GroupEpoch(15),
-        holds: [(partition(0), hold), (partition(200), hold)].into(),
+        owned: [(partition(0), hold), (partition(200), hold)].into(),
     };
     Change::Member(member_id(), membership)
 }
 
 fn generation() -> Change {
-    let member = Share {
-        profile: Profile {
+    let member = GenerationMember {
+        profile: MemberProfile {
             instance: Some(InstanceId::new("instance").unwrap()),
             client: client(),
             session_timeout_ms: 45_000,
             rebalance_timeout_ms: 300_000,
-            subscription: Subscription::of_topics(vec![name("orders")]).unwrap(),
+            subscription: Subscription::from_topics(vec![name("orders")]).unwrap(),
         },
         metadata: Bytes::from_static(b"metadata"),
-        assigned: Assigned {
+        assigned: MemberAssignment {
             bytes: Bytes::from_static(b"assignment"),
             partitions: vec![partition(0), partition(200)],
         },
@@ -100,14 +100,14 @@ fn records_keep_their_bytes() {
         Change::MemberRemoved(member_id()),
         Change::Topic {
             topic: topic_id(1),
-            partitions_at_first: 6,
+            initial_partitions: 6,
             offsets: vec![
                 (PartitionIdx(1), Some(committed(None))),
                 (PartitionIdx(2), Some(committed(Some(-2)))),
                 (PartitionIdx(3), None),
             ],
         },
-        Change::TopicForgotten(topic_id(1)),
+        Change::TopicRemoved(topic_id(1)),
         generation(),
     ];
     check(

@@ -166,7 +166,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_group_may_have_any_name_of_a_kibibyte() {
+    fn group_name_may_be_any_string_up_to_one_kibibyte() {
         for name in ["", "billing", "a b/c//d", "ключ", "\n", &"x".repeat(1_024)] {
             let key = GroupKey::new("shop", name).unwrap();
             assert_eq!((key.namespace(), key.name()), ("shop", name));
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn a_group_stays_in_its_partition() {
+    fn group_to_partition_mapping_is_stable() {
         let partition = |name| GroupKey::new("default", name).unwrap().partition(16).0;
         assert_eq!(
             [partition("a"), partition("b"), partition("billing")],

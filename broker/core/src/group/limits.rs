@@ -50,7 +50,7 @@ pub const REBALANCE_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=3_600_000;
 pub const REBALANCE_TIMEOUT_MS_DEFAULT: u32 = 60_000;
 /// A gap this long between steps means that the coordinator itself stalled. Heartbeats may be
 /// queued, so all sessions restart. The driver steps it at least once a second.
-pub const STANDSTILL_MS: u64 = 3_000;
+pub const STALL_THRESHOLD_MS: u64 = 3_000;
 /// Bounds on the interval at which wall-clock expiry is rechecked, since that clock may jump.
 pub const EXPIRY_CHECK_MS: RangeInclusive<u64> = 1_000..=3_600_000;
 
@@ -67,6 +67,6 @@ pub const BATCH_BYTES: usize = 1 << 20;
 pub const OFFSETS_PER_RECORD_MAX: usize = 1_000;
 /// Groups are rewritten once the log exceeds both this size and three times their own size.
 /// Replaying this much takes about 50 ms.
-pub const LOG_BYTES_REWRITE_DEFAULT: u64 = 4 << 20;
+pub const REWRITE_THRESHOLD_BYTES_DEFAULT: u64 = 4 << 20;
 /// A rewrite is spread over at most this many steps, to keep each step short.
-pub const REWRITE_TURNS_MAX: u64 = 16;
+pub const REWRITE_STEPS_MAX: u64 = 16;

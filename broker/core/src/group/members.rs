@@ -6,14 +6,14 @@ use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
 
 use super::coordinator::Coordinator;
-use super::effect::{Answer, Assignment, Caller, Join, Refusal};
 use super::key::{GroupEpoch, GroupKey, MemberId};
 use super::limits::{MEMBERS_MAX, REBALANCE_TIMEOUT_MS, SESSION_TIMEOUT_MS};
-use super::state::{Change, GroupKind, Hold, Membership};
+use super::messages::{Assignment, Caller, Join, Rejection, Response};
+use super::state::{Change, GroupKind, Membership, Ownership};
 use super::subscription::Subscription;
 
 impl Coordinator {
-    pub(super) fn join(&mut self, key: &GroupKey, join: Join) -> Result<Answer, Refusal> {
+    pub(super) fn join(&mut self, key: &GroupKey, join: Join) -> Result<Response, Rejection> {
         check_timeout(
             "session_timeout_ms",
             join.session_timeout_ms,
@@ -25,8 +25,8 @@ impl Coordinator {
             &REBALANCE_TIMEOUT_MS,
         )?;
         self.check_storage()?;
-        if self.classic.members(key) > 0 {
-            return Err(Refusal::OtherKind { group: key.clone() });
+        if self.classic.member_count(key) > 0 {
+            return Err(Rejection::GroupKindMismatch { group: key.clone() });
         }
         self.check_member(key, &join)?;
         // Refresh first, so that newly created topics count as new to the group, not just to this
@@ -34,67 +34,82 @@ impl Coordinator {
         self.refresh(key);
         let kind = self.groups.get(key).map(|group| group.kind);
         if kind != Some(GroupKind::Consumer) {
-            self.classic.forget(key);
-            let made = Change::group(GroupKind::Consumer, self.epoch(key), None);
-            self.write(key, made);
+            self.classic.remove(key);
+            let created = Change::group(GroupKind::Consumer, self.epoch(key), None);
+            self.write(key, created);
         }
-        self.know_topics(key, &join.subscription);
+        self.track_new_topics(key, &join.subscription);
 
-        let (member, came_with) = (join.member.clone(), join.epoch);
-        let (replaced, holds) = self.inheritance(key, &join);
+        let (member, previous_epoch) = (join.member.clone(), join.epoch);
+        let (replaced, owned) = self.inherited_partitions(key, &join);
         if let Some(replaced) = replaced {
             self.write(key, Change::MemberRemoved(replaced));
         }
-        let joined = self.epoch(key).next();
+        let join_epoch = self.epoch(key).next();
         self.write(
             key,
-            Change::Member(member.clone(), membership(join, joined, holds)),
+            Change::Member(member.clone(), membership(join, join_epoch, owned)),
         );
         let group = self.groups.get_mut(key);
-        let present = group.and_then(|group| group.members.get_mut(&member));
-        present.expect("the member has just joined").heard_ms = self.context.now.monotonic_ms;
-        self.divide(key);
+        let joined_member = group.and_then(|group| group.members.get_mut(&member));
+        joined_member
+            .expect("the member has just joined")
+            .last_heartbeat_ms = self.context.now.monotonic_ms;
+        self.rebalance(key);
 
         let group = self.groups.get(key).expect("the group has a member");
-        let kept = &group
+        let membership = &group
             .members
             .get(&member)
             .expect("the member has just joined")
-            .kept;
-        let unbroken = |hold: &Hold| hold.revoked.is_none() && hold.since <= came_with;
-        let holds = kept.holds.iter().filter(|(_, hold)| unbroken(hold));
-        Ok(Answer::Joined {
-            joined,
-            assignment: assignment(kept),
-            kept: holds.map(|(partition, _)| *partition).collect(),
+            .membership;
+        let is_retained = |ownership: &Ownership| {
+            ownership.revoked.is_none() && ownership.since <= previous_epoch
+        };
+        let owned = membership
+            .owned
+            .iter()
+            .filter(|(_, ownership)| is_retained(ownership));
+        Ok(Response::Joined {
+            join_epoch,
+            assignment: assignment(membership),
+            retained: owned.map(|(partition, _)| *partition).collect(),
         })
     }
 
-    pub(super) fn heartbeat(&mut self, key: &GroupKey, caller: &Caller) -> Result<Answer, Refusal> {
-        self.hear(key, caller)?;
+    pub(super) fn heartbeat(
+        &mut self,
+        key: &GroupKey,
+        caller: &Caller,
+    ) -> Result<Response, Rejection> {
+        self.renew_session(key, caller)?;
         self.refresh(key);
         self.release(key, &caller.member, caller.epoch);
         let group = self.groups.get(key);
         let member = group.and_then(|group| group.members.get(&caller.member));
-        let kept = &member.expect("the caller was validated").kept;
-        Ok(Answer::Heartbeat(
-            (kept.epoch != caller.epoch).then(|| assignment(kept)),
+        let membership = &member.expect("the caller was validated").membership;
+        Ok(Response::Heartbeat(
+            (membership.epoch != caller.epoch).then(|| assignment(membership)),
         ))
     }
 
-    pub(super) fn leave(&mut self, key: &GroupKey, caller: &Caller) -> Result<Answer, Refusal> {
-        self.hear(key, caller)?;
+    pub(super) fn leave(&mut self, key: &GroupKey, caller: &Caller) -> Result<Response, Rejection> {
+        self.renew_session(key, caller)?;
         self.check_storage()?;
         self.write(key, Change::MemberRemoved(caller.member.clone()));
-        self.divide(key);
-        Ok(Answer::Done)
+        self.rebalance(key);
+        Ok(Response::Done)
     }
 
     /// Validates the caller and renews its session.
-    pub(super) fn hear(&mut self, key: &GroupKey, caller: &Caller) -> Result<(), Refusal> {
+    pub(super) fn renew_session(
+        &mut self,
+        key: &GroupKey,
+        caller: &Caller,
+    ) -> Result<(), Rejection> {
         let now_ms = self.context.now.monotonic_ms;
         let group = self.groups.get_mut(key);
-        let unknown = || Refusal::UnknownMember {
+        let unknown = || Rejection::UnknownMember {
             group: key.clone(),
             member: caller.member.clone(),
         };
@@ -103,7 +118,7 @@ impl Coordinator {
             let instance = caller.instance.as_ref();
             return Err(
                 match instance.and_then(|instance| Some((instance, group.instance(instance)?))) {
-                    Some((instance, current)) => Refusal::FencedInstance {
+                    Some((instance, current)) => Rejection::FencedInstance {
                         instance: instance.clone(),
                         current: current.clone(),
                     },
@@ -111,107 +126,115 @@ impl Coordinator {
                 },
             );
         };
-        if member.kept.joined != caller.joined
+        if member.membership.join_epoch != caller.join_epoch
             && !planted::instead(Bug::GroupAnyConnection, false, true)
         {
-            return Err(Refusal::StaleConnection {
+            return Err(Rejection::StaleConnection {
                 member: caller.member.clone(),
-                joined: caller.joined,
-                current: member.kept.joined,
+                joined: caller.join_epoch,
+                current: member.membership.join_epoch,
             });
         }
-        member.heard_ms = now_ms;
+        member.last_heartbeat_ms = now_ms;
         Ok(())
     }
 
     /// Rejects a join that would exceed the member limit or the coordinator's memory limit.
     /// Rejoining members and static replacements do not count as new.
-    fn check_member(&self, key: &GroupKey, join: &Join) -> Result<(), Refusal> {
+    fn check_member(&self, key: &GroupKey, join: &Join) -> Result<(), Rejection> {
         let Some(group) = self.groups.get(key) else {
             return self.check_new_group();
         };
-        let named = join
+        let static_member = join
             .instance
             .as_ref()
             .and_then(|instance| group.instance(instance));
-        let known = group.members.get(&join.member);
-        let known = known.or_else(|| group.members.get(named?));
-        let known_bytes = known.map_or(0, |member| member.kept.subscription.bytes());
-        if known_bytes < join.subscription.bytes() {
+        let existing = group.members.get(&join.member);
+        let existing = existing.or_else(|| group.members.get(static_member?));
+        let existing_bytes = existing.map_or(0, |member| member.membership.subscription.bytes());
+        if existing_bytes < join.subscription.bytes() {
             self.check_growth()?;
         }
-        match known.is_none() && group.members.len() >= MEMBERS_MAX {
-            true => Err(Refusal::TooManyMembers { group: key.clone() }),
+        match existing.is_none() && group.members.len() >= MEMBERS_MAX {
+            true => Err(Rejection::TooManyMembers { group: key.clone() }),
             false => Ok(()),
         }
     }
 
     /// Records the current partition count of each subscribed topic that is new to the group.
-    fn know_topics(&mut self, key: &GroupKey, subscription: &Subscription) {
-        let known = self.groups.get(key).map(|group| &group.topics);
+    fn track_new_topics(&mut self, key: &GroupKey, subscription: &Subscription) {
+        let tracked = self.groups.get(key).map(|group| &group.topics);
         let names = subscription.matching(&self.topology);
-        let shapes = names
+        let topic_infos = names
             .into_iter()
             .filter_map(|name| self.topology.topic(name));
-        let new = shapes.filter(|shape| !known.is_some_and(|known| known.contains_key(&shape.id)));
-        for shape in new.copied().collect::<Vec<_>>() {
-            self.write(key, Change::topic(shape.id, shape.partitions));
+        let new = topic_infos.filter(|topic_info| {
+            !tracked.is_some_and(|tracked| tracked.contains_key(&topic_info.id))
+        });
+        for topic_info in new.copied().collect::<Vec<_>>() {
+            self.write(key, Change::topic(topic_info.id, topic_info.partitions));
         }
     }
 
     /// Returns the static member that this join replaces, if any, and the partitions that the
     /// member keeps or inherits. The replaced member's revoked partitions count as released, as for
     /// any removed member.
-    fn inheritance(
+    fn inherited_partitions(
         &self,
         key: &GroupKey,
         join: &Join,
-    ) -> (Option<MemberId>, BTreeMap<PartitionKey, Hold>) {
+    ) -> (Option<MemberId>, BTreeMap<PartitionKey, Ownership>) {
         let Some(group) = self.groups.get(key) else {
             return (None, BTreeMap::new());
         };
-        let named = join
+        let static_member = join
             .instance
             .as_ref()
             .and_then(|instance| group.instance(instance));
-        let replaced = named.filter(|id| **id != join.member).cloned();
-        let holds = |id: &MemberId| {
+        let replaced = static_member.filter(|id| **id != join.member).cloned();
+        let owned = |id: &MemberId| {
             group
                 .members
                 .get(id)
-                .map(|member| member.kept.holds.clone())
+                .map(|member| member.membership.owned.clone())
         };
-        if let Some(holds) = holds(&join.member) {
-            return (replaced, holds);
+        if let Some(owned) = owned(&join.member) {
+            return (replaced, owned);
         }
         let since = group.epoch.next();
-        let mut holds = replaced.as_ref().and_then(holds).unwrap_or_default();
-        holds.retain(|_, hold| hold.revoked.is_none());
-        holds.values_mut().for_each(|hold| hold.since = since);
-        (replaced, holds)
+        let mut owned = replaced.as_ref().and_then(owned).unwrap_or_default();
+        owned.retain(|_, ownership| ownership.revoked.is_none());
+        owned
+            .values_mut()
+            .for_each(|ownership| ownership.since = since);
+        (replaced, owned)
     }
 }
 
 /// Builds the persistent state of a member that has just joined.
-fn membership(join: Join, joined: GroupEpoch, holds: BTreeMap<PartitionKey, Hold>) -> Membership {
+fn membership(
+    join: Join,
+    join_epoch: GroupEpoch,
+    owned: BTreeMap<PartitionKey, Ownership>,
+) -> Membership {
     Membership {
         instance: join.instance,
-        client: join.client.cut(),
+        client: join.client.truncated(),
         subscription: join.subscription,
         assignor: join.assignor,
         session_timeout_ms: join.session_timeout_ms,
         rebalance_timeout_ms: join.rebalance_timeout_ms,
-        joined,
-        epoch: joined,
-        holds,
+        join_epoch,
+        epoch: join_epoch,
+        owned,
     }
 }
 
 /// Returns a member's current assignment.
-fn assignment(kept: &Membership) -> Assignment {
+fn assignment(membership: &Membership) -> Assignment {
     Assignment {
-        epoch: kept.epoch,
-        partitions: kept.assigned().collect(),
+        epoch: membership.epoch,
+        partitions: membership.assigned().collect(),
     }
 }
 
@@ -219,10 +242,10 @@ pub(super) fn check_timeout(
     field: &'static str,
     got_ms: u32,
     allowed: &std::ops::RangeInclusive<u32>,
-) -> Result<(), Refusal> {
+) -> Result<(), Rejection> {
     match allowed.contains(&got_ms) {
         true => Ok(()),
-        false => Err(Refusal::Timeout {
+        false => Err(Rejection::InvalidTimeout {
             field: field.into(),
             got_ms,
             min_ms: *allowed.start(),

@@ -1,7 +1,7 @@
 //! Admission of requests that make groups use more memory. Stored groups always load, whatever their size.
 
 use super::coordinator::Coordinator;
-use super::effect::Refusal;
+use super::messages::Rejection;
 use crate::limits::GROUPS_TOPIC_PARTITIONS;
 
 /// New groups leave this fraction of the limit free for members and offsets of existing groups.
@@ -31,18 +31,18 @@ impl Coordinator {
     }
 
     /// Admits a new group.
-    pub(super) fn check_new_group(&self) -> Result<(), Refusal> {
+    pub(super) fn check_new_group(&self) -> Result<(), Rejection> {
         self.check_total(self.config.state_bytes_max - self.reserve_bytes())
     }
 
     /// Admits a new member or offset of an existing group.
-    pub(super) fn check_growth(&self) -> Result<(), Refusal> {
+    pub(super) fn check_growth(&self) -> Result<(), Rejection> {
         self.check_either(self.config.state_bytes_max, self.guaranteed_bytes())
     }
 
     /// Admits a classic member that rejoins with larger metadata. The metadata lists the member's partitions, so it grows in
     /// ordinary rebalances, which must not evict the member.
-    pub(super) fn check_rejoin(&self) -> Result<(), Refusal> {
+    pub(super) fn check_rejoin(&self) -> Result<(), Rejection> {
         self.check_either(
             self.config.state_bytes_max / 2 * 3,
             self.guaranteed_bytes() / 2 * 3,
@@ -59,18 +59,18 @@ impl Coordinator {
         self.loaded_bytes + self.reserve_bytes() / GROUPS_TOPIC_PARTITIONS as usize
     }
 
-    fn check_either(&self, total_max: usize, own_max: usize) -> Result<(), Refusal> {
+    fn check_either(&self, total_max: usize, own_max: usize) -> Result<(), Rejection> {
         if self.memory_bytes() < own_max {
             return Ok(());
         }
         self.check_total(total_max)
     }
 
-    fn check_total(&self, bytes_max: usize) -> Result<(), Refusal> {
+    fn check_total(&self, bytes_max: usize) -> Result<(), Rejection> {
         let bytes = self.memory_bytes() + self.memory.other_bytes;
         if bytes < bytes_max || self.memory.is_restoring {
             return Ok(());
         }
-        Err(Refusal::TooManyGroups { bytes, bytes_max })
+        Err(Rejection::TooManyGroups { bytes, bytes_max })
     }
 }

@@ -1,7 +1,7 @@
 //! Consumer groups: membership, partition assignment and committed offsets.
 //!
 //! A [`Coordinator`] manages all groups stored in one partition of the groups topic. Its state
-//! changes only in [`Coordinator::turn`], a function of the state, the time and the inputs. Durable
+//! changes only in [`Coordinator::step`], a function of the state, the time and the inputs. Durable
 //! state changes only by writing a record, so the next coordinator can [`Replay`] the log and
 //! continue. The in-memory state may be ahead of the high watermark, but responses may not: a
 //! response is held until all records of the group that it depends on are committed.
@@ -42,18 +42,18 @@ pub mod classic;
 mod coordinator;
 mod describe;
 mod description;
-mod effect;
 #[cfg(test)]
 mod golden;
 mod key;
 pub mod limits;
 mod members;
 mod memory;
+mod messages;
 mod offsets;
 mod outbox;
 mod reconcile;
 mod record;
-mod refusal;
+mod rejection;
 mod replay;
 mod rewrite;
 mod state;
@@ -69,12 +69,14 @@ pub use assignor::Assignor;
 pub use backup::GroupOffsets;
 pub use coordinator::{Coordinator, GroupConfig};
 pub use description::{
-    Agreed, ClassicTexts, GroupDescription, GroupState, GroupSummary, MemberDescription,
+    ClassicPayloads, ClassicProtocol, GroupDescription, GroupState, GroupSummary, MemberDescription,
 };
-pub use effect::{Answer, Assignment, Caller, Input, Join, Output, Progress, Refusal, Request};
 pub use key::{GroupEpoch, GroupKey, InstanceId, KeyError, MemberId};
 pub use memory::MemoryContext;
+pub use messages::{
+    Assignment, Caller, Input, Join, Output, Progress, Rejection, Request, Response,
+};
 pub use replay::{Replay, ReplayError};
 pub use state::{Client, CommittedOffset, GroupKind};
 pub use subscription::{Subscription, SubscriptionError, TopicPattern};
-pub use topology::{TopicShape, Topology};
+pub use topology::{TopicInfo, Topology};

@@ -6,9 +6,9 @@ use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
 
 use super::coordinator::Coordinator;
-use super::effect::{Answer, Caller, Progress, Refusal};
 use super::key::GroupKey;
 use super::limits::METADATA_BYTES_MAX;
+use super::messages::{Caller, Progress, Rejection, Response};
 use super::state::{Change, CommittedOffset, Group, GroupKind};
 use crate::ids::{PartitionIdx, TopicId};
 
@@ -19,7 +19,7 @@ pub(super) enum Committer<'c> {
     /// A member of a classic group, in which only the leader knows the assignment.
     Classic,
     /// A client that is not a member.
-    Outsider,
+    NonMember,
 }
 
 impl Group {
@@ -32,11 +32,11 @@ impl Group {
         let topic = self.topics.get(&TopicId(partition.topic));
         match self.committed(partition) {
             Some(committed) => Progress::Committed(committed.clone()),
-            None if planted::instead(Bug::GroupAddedIsNowhere, false, true) => Progress::Nowhere,
-            None if topic.is_some_and(|topic| partition.index >= topic.partitions_at_first) => {
-                Progress::Added
+            None if planted::instead(Bug::GroupAddedIsNowhere, false, true) => Progress::NoOffset,
+            None if topic.is_some_and(|topic| partition.index >= topic.initial_partitions) => {
+                Progress::NewPartition
             }
-            None => Progress::Nowhere,
+            None => Progress::NoOffset,
         }
     }
 }
@@ -45,37 +45,37 @@ impl Coordinator {
     pub(super) fn commit(
         &mut self,
         key: &GroupKey,
-        by: Option<&Caller>,
+        member: Option<&Caller>,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
-    ) -> Result<Answer, Refusal> {
-        let committer = match by {
+    ) -> Result<Response, Rejection> {
+        let committer = match member {
             Some(caller) => {
-                self.hear(key, caller)?;
+                self.renew_session(key, caller)?;
                 Committer::Consumer(caller)
             }
             None => {
                 self.check_empty(key)?;
-                Committer::Outsider
+                Committer::NonMember
             }
         };
         let results = self.store_offsets(key, &committer, offsets)?;
-        Ok(Answer::Partitions(results))
+        Ok(Response::Partitions(results))
     }
 
     /// Validates each offset separately and writes the valid ones.
     pub(super) fn store_offsets(
         &mut self,
         key: &GroupKey,
-        by: &Committer<'_>,
+        committer: &Committer<'_>,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
-    ) -> Result<Vec<Result<(), Refusal>>, Refusal> {
+    ) -> Result<Vec<Result<(), Rejection>>, Rejection> {
         self.check_storage()?;
         self.refresh(key);
         let group = self.groups.get(key);
-        let judged = offsets.iter().map(|(partition, offset)| {
+        let validated = offsets.iter().map(|(partition, offset)| {
             self.check_offset(*partition, offset)?;
-            if let Committer::Consumer(caller) = by {
-                self.check_reader(key, caller, *partition)?;
+            if let Committer::Consumer(caller) = committer {
+                self.check_owner(key, caller, *partition)?;
             }
             // Checked per offset, so that a new partition does not fail the commit of the others.
             match group.map(|group| group.committed(*partition)) {
@@ -84,7 +84,7 @@ impl Coordinator {
                 None => Ok(()),
             }
         });
-        let results: Vec<Result<(), Refusal>> = judged.collect();
+        let results: Vec<Result<(), Rejection>> = validated.collect();
 
         let accepted = offsets
             .into_iter()
@@ -98,7 +98,7 @@ impl Coordinator {
         if group.is_none() && !topics.is_empty() {
             self.check_new_group()?;
         }
-        if matches!(by, Committer::Outsider) && !topics.is_empty() {
+        if matches!(committer, Committer::NonMember) && !topics.is_empty() {
             // Restart the group's retention period.
             let now_ms = self.context.now.wall_ms;
             let kind = group.map_or(GroupKind::Consumer, |group| group.kind);
@@ -106,8 +106,8 @@ impl Coordinator {
             self.arm(key);
         }
         for (topic, offsets) in topics {
-            let partitions_at_first = self.partitions_at_first(key, topic);
-            for change in Change::offsets(topic, partitions_at_first, &offsets) {
+            let initial_partitions = self.initial_partitions(key, topic);
+            for change in Change::offsets(topic, initial_partitions, &offsets) {
                 self.write(key, change);
             }
         }
@@ -116,57 +116,57 @@ impl Coordinator {
 
     /// Returns the topic's partition count when the group first used it, or the current count if
     /// the topic is new to the group.
-    fn partitions_at_first(&self, key: &GroupKey, topic: TopicId) -> u32 {
-        let known = self
+    fn initial_partitions(&self, key: &GroupKey, topic: TopicId) -> u32 {
+        let tracked = self
             .groups
             .get(key)
             .and_then(|group| group.topics.get(&topic));
-        let now = || {
+        let current = || {
             let name = self.topology.name(topic)?;
             Some(self.topology.topic(name)?.partitions)
         };
-        let first = known.map(|known| known.partitions_at_first);
-        first.or_else(now).unwrap_or_default()
+        let first = tracked.map(|tracked| tracked.initial_partitions);
+        first.or_else(current).unwrap_or_default()
     }
 
     fn check_offset(
         &self,
         partition: PartitionKey,
         offset: &CommittedOffset,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), Rejection> {
         let bytes = offset.metadata.len();
         if bytes > METADATA_BYTES_MAX {
-            return Err(Refusal::MetadataTooLong { bytes });
+            return Err(Rejection::MetadataTooLong { bytes });
         }
         match self.topology.partition(partition) {
             Some(_) => Ok(()),
-            None => Err(Refusal::UnknownPartition { partition }),
+            None => Err(Rejection::UnknownPartition { partition }),
         }
     }
 
     /// Checks that the member has owned the partition continuously since the epoch it sent.
-    fn check_reader(
+    fn check_owner(
         &self,
         key: &GroupKey,
         caller: &Caller,
         partition: PartitionKey,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), Rejection> {
         let (topic, index) = self
             .topology
             .partition(partition)
-            .ok_or(Refusal::UnknownPartition { partition })?;
+            .ok_or(Rejection::UnknownPartition { partition })?;
         let group = self.groups.get(key);
         let member = group.and_then(|group| group.members.get(&caller.member));
-        match member.and_then(|member| member.kept.holds.get(&partition)) {
+        match member.and_then(|member| member.membership.owned.get(&partition)) {
             _ if planted::instead(Bug::GroupCommitUnchecked, false, true) => Ok(()),
-            Some(hold) if hold.since <= caller.epoch => Ok(()),
-            Some(hold) => Err(Refusal::StaleEpoch {
+            Some(ownership) if ownership.since <= caller.epoch => Ok(()),
+            Some(ownership) => Err(Rejection::StaleEpoch {
                 topic: topic.clone(),
                 partition: index,
                 epoch: caller.epoch,
-                since: hold.since,
+                since: ownership.since,
             }),
-            None => Err(Refusal::NotAssigned {
+            None => Err(Rejection::NotAssigned {
                 topic: topic.clone(),
                 partition: index,
                 member: caller.member.clone(),
@@ -178,51 +178,52 @@ impl Coordinator {
         &mut self,
         key: &GroupKey,
         partitions: Option<Vec<PartitionKey>>,
-    ) -> Answer {
+    ) -> Response {
         self.refresh(key);
         let Some(group) = self.groups.get(key) else {
-            let asked = partitions.unwrap_or_default().into_iter();
-            return Answer::Offsets(
-                asked
-                    .map(|partition| (partition, Progress::Nowhere))
+            let requested = partitions.unwrap_or_default().into_iter();
+            return Response::Offsets(
+                requested
+                    .map(|partition| (partition, Progress::NoOffset))
                     .collect(),
             );
         };
-        let partitions = partitions.unwrap_or_else(|| group.offsets().map(|(at, _)| at).collect());
+        let partitions =
+            partitions.unwrap_or_else(|| group.offsets().map(|(partition, _)| partition).collect());
         let progress = partitions
             .into_iter()
             .map(|partition| (partition, group.progress(partition)));
-        Answer::Offsets(progress.collect())
+        Response::Offsets(progress.collect())
     }
 
     pub(super) fn delete_offsets(
         &mut self,
         key: &GroupKey,
         partitions: &[PartitionKey],
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Rejection> {
         self.check_storage()?;
         self.refresh(key);
         let group = self
             .groups
             .get(key)
-            .ok_or_else(|| Refusal::GroupNotFound { group: key.clone() })?;
+            .ok_or_else(|| Rejection::GroupNotFound { group: key.clone() })?;
         let members: Vec<_> = group.members.keys().collect();
-        let subscribed = group.subscribed(&members, &self.topology);
+        let subscribed = group.subscribers_by_topic(&members, &self.topology);
         let subscribed: BTreeSet<_> = match self.classic.get(key) {
-            Some(classic) => classic.subscribed(),
+            Some(classic) => classic.subscribed_topics(),
             None => subscribed.into_keys().collect(),
         };
-        let judged = partitions.iter().map(|partition| {
+        let validated = partitions.iter().map(|partition| {
             let topic = self.topology.name(TopicId(partition.topic));
             match topic.filter(|name| subscribed.contains(name)) {
                 None => Ok(()),
-                Some(topic) => Err(Refusal::TopicSubscribed {
+                Some(topic) => Err(Rejection::TopicSubscribed {
                     group: key.clone(),
                     topic: topic.clone(),
                 }),
             }
         });
-        let results: Vec<Result<(), Refusal>> = judged.collect();
+        let results: Vec<Result<(), Rejection>> = validated.collect();
 
         let mut topics: BTreeMap<TopicId, BTreeSet<_>> = BTreeMap::new();
         for (partition, _) in partitions
@@ -236,34 +237,34 @@ impl Coordinator {
             }
         }
         for (topic, deleted) in topics {
-            let known = self
+            let tracked = self
                 .groups
                 .get(key)
                 .and_then(|group| group.topics.get(&topic));
-            let known = known.expect("the topic has offsets");
-            if known.offsets.len() == deleted.len() {
+            let tracked = tracked.expect("the topic has offsets");
+            if tracked.offsets.len() == deleted.len() {
                 // No offsets remain, so the topic counts as new to the group again.
-                self.write(key, Change::TopicForgotten(topic));
+                self.write(key, Change::TopicRemoved(topic));
                 continue;
             }
-            let partitions_at_first = known.partitions_at_first;
+            let initial_partitions = tracked.initial_partitions;
             let deleted: Vec<_> = deleted
                 .into_iter()
                 .map(|partition| (partition, None))
                 .collect();
-            for change in Change::offsets(topic, partitions_at_first, &deleted) {
+            for change in Change::offsets(topic, initial_partitions, &deleted) {
                 self.write(key, change);
             }
         }
-        Ok(Answer::Partitions(results))
+        Ok(Response::Partitions(results))
     }
 
     /// Rejects changes from outside the group while it has members.
-    pub(super) fn check_empty(&self, key: &GroupKey) -> Result<(), Refusal> {
+    pub(super) fn check_empty(&self, key: &GroupKey) -> Result<(), Rejection> {
         let members = self.groups.get(key).map_or(0, |group| group.members.len());
-        match members + self.classic.members(key) {
+        match members + self.classic.member_count(key) {
             0 => Ok(()),
-            members => Err(Refusal::GroupNotEmpty {
+            members => Err(Rejection::GroupNotEmpty {
                 group: key.clone(),
                 members,
             }),

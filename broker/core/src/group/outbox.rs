@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use headwater_log::planted::{self, Bug};
 use headwater_record::{BatchBuilder, Compression, Offset, Record};
 
-use super::effect::{Output, Refusal};
 use super::limits::BATCH_BYTES;
+use super::messages::{Output, Rejection};
 
 /// A coordinator's pending outputs. `committed <= end` once the driver has reported the high
 /// watermark.
@@ -64,14 +64,14 @@ impl Outbox {
                 .build()
                 .expect("a batch with records and without a producer");
             self.log_bytes += batch.header().size_bytes as u64;
-            let at = std::mem::replace(&mut self.batch_start, self.end);
-            self.ready.push(Output::Append { at, batch });
+            let base_offset = std::mem::replace(&mut self.batch_start, self.end);
+            self.ready.push(Output::Append { base_offset, batch });
         }
         self.end
     }
 
     /// Releases `output` once the high watermark reaches `offset`.
-    pub(super) fn after(&mut self, offset: Offset, output: Output) {
+    pub(super) fn release_after(&mut self, offset: Offset, output: Output) {
         if offset <= self.committed || planted::instead(Bug::GroupResponseUncommitted, false, true)
         {
             self.ready.push(output);
@@ -81,7 +81,7 @@ impl Outbox {
     }
 
     /// Advances the high watermark and releases the outputs that waited for it.
-    pub(super) fn committed(&mut self, high_watermark: Offset) {
+    pub(super) fn advance_committed(&mut self, high_watermark: Offset) {
         self.committed = self.committed.max(high_watermark);
         while let Some(held) = self.held.first_entry()
             && *held.key() <= self.committed
@@ -101,7 +101,7 @@ impl Outbox {
     }
 
     /// Accounts for `bytes` removed from the start of the log.
-    pub(super) fn forget_bytes(&mut self, bytes: u64) {
+    pub(super) fn subtract_log_bytes(&mut self, bytes: u64) {
         self.log_bytes -= bytes;
     }
 
@@ -115,7 +115,9 @@ impl Outbox {
     pub(super) fn abandon(self) -> Vec<Output> {
         let held = self.held.into_values().flatten();
         held.filter_map(|output| match output {
-            Output::Answer(ticket, _) => Some(Output::Answer(ticket, Err(Refusal::NotCoordinator))),
+            Output::Response(ticket, _) => {
+                Some(Output::Response(ticket, Err(Rejection::NotCoordinator)))
+            }
             _ => None,
         })
         .collect()

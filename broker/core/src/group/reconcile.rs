@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
 
-use super::assignor::{Assignor, Division, Shared};
+use super::assignor::{Assignor, SubscribedTopic, TargetAssignment};
 use super::coordinator::Coordinator;
-use super::effect::Output;
 use super::key::{GroupEpoch, GroupKey, MemberId};
-use super::state::{Change, Group, Hold};
+use super::messages::Output;
+use super::state::{Change, Group, Ownership};
 use super::topology::Topology;
 use crate::names::TopicName;
 
 impl Group {
     /// Returns the subscribers of each existing topic, as indexes into `members`.
-    pub(super) fn subscribed<'t>(
+    pub(super) fn subscribers_by_topic<'t>(
         &'t self,
         members: &[&MemberId],
         topology: &'t Topology,
@@ -23,15 +23,15 @@ impl Group {
         let mut topics: BTreeMap<_, Vec<_>> = BTreeMap::new();
         // Cache the matches: most members share a subscription, and a pattern is tested against
         // every topic.
-        let mut known = BTreeMap::new();
-        for (number, id) in members.iter().enumerate() {
+        let mut matches = BTreeMap::new();
+        for (index, id) in members.iter().enumerate() {
             let member = self.members.get(*id).expect("the ids come from this group");
-            let subscription = &member.kept.subscription;
-            let matching = known
+            let subscription = &member.membership.subscription;
+            let matching = matches
                 .entry(subscription)
                 .or_insert_with(|| subscription.matching(topology));
             for name in matching {
-                topics.entry(*name).or_default().push(number);
+                topics.entry(*name).or_default().push(index);
             }
         }
         topics
@@ -39,10 +39,10 @@ impl Group {
 
     /// Returns the members sorted by instance id if static (it survives restarts), and otherwise by
     /// member id.
-    fn in_order(&self) -> Vec<&MemberId> {
+    fn sorted_members(&self) -> Vec<&MemberId> {
         let mut members: Vec<_> = self.members.iter().collect();
         members.sort_by_key(|(id, member)| {
-            let instance = member.kept.instance.as_ref();
+            let instance = member.membership.instance.as_ref();
             (
                 instance.map_or(id.as_str(), |instance| instance.as_str()),
                 id.as_str(),
@@ -53,30 +53,30 @@ impl Group {
 
     /// Returns the assignor that most members prefer. Ties go to the first variant.
     pub(super) fn assignor(&self) -> Assignor {
-        let mut wanted: BTreeMap<_, usize> = BTreeMap::new();
+        let mut votes: BTreeMap<_, usize> = BTreeMap::new();
         for member in self.members.values() {
-            *wanted.entry(member.kept.assignor).or_default() += 1;
+            *votes.entry(member.membership.assignor).or_default() += 1;
         }
-        let most = wanted.into_iter().rev().max_by_key(|(_, count)| *count);
-        most.map_or(Assignor::default(), |(assignor, _)| assignor)
+        let winner = votes.into_iter().rev().max_by_key(|(_, count)| *count);
+        winner.map_or(Assignor::default(), |(assignor, _)| assignor)
     }
 
     /// Returns the current target owner of each partition.
-    fn division(&self, members: &[&MemberId]) -> Division {
-        let numbers: BTreeMap<_, _> = members.iter().copied().zip(0..).collect();
-        let mut division = Division::new();
+    fn assignment(&self, members: &[&MemberId]) -> TargetAssignment {
+        let indexes: BTreeMap<_, _> = members.iter().copied().zip(0..).collect();
+        let mut assignment = TargetAssignment::new();
         for (id, member) in &self.members {
-            for (&partition, hold) in &member.kept.holds {
-                let owner = match hold.revoked {
+            for (&partition, ownership) in &member.membership.owned {
+                let owner = match ownership.revoked {
                     None => Some(id),
                     Some(_) => self.next_owners.get(&partition),
                 };
-                if let Some(number) = owner.and_then(|owner| numbers.get(owner)) {
-                    division.insert(partition, *number);
+                if let Some(index) = owner.and_then(|owner| indexes.get(owner)) {
+                    assignment.insert(partition, *index);
                 }
             }
         }
-        division
+        assignment
     }
 }
 
@@ -86,59 +86,63 @@ impl Coordinator {
         let Some(group) = self.groups.get(key) else {
             return;
         };
-        if group.divided == Some(self.topology_number) || self.context.storage_full {
+        if group.assigned_topology == Some(self.topology_version) || self.context.storage_full {
             return;
         }
-        let gone = group
+        let deleted = group
             .topics
             .keys()
             .filter(|id| self.topology.name(**id).is_none());
-        for topic in gone.copied().collect::<Vec<_>>() {
-            self.write(key, Change::TopicForgotten(topic));
+        for topic in deleted.copied().collect::<Vec<_>>() {
+            self.write(key, Change::TopicRemoved(topic));
         }
-        self.divide(key);
+        self.rebalance(key);
     }
 
     /// Recomputes the target assignment and starts reconciling towards it.
-    pub(super) fn divide(&mut self, key: &GroupKey) {
+    pub(super) fn rebalance(&mut self, key: &GroupKey) {
         let group = self
             .groups
             .get(key)
             .expect("only existing groups are rebalanced");
         if !group.members.is_empty() {
-            self.divide_among_members(key);
-        } else if group.empty_since_ms.is_none() && self.classic.members(key) == 0 {
+            self.rebalance_members(key);
+        } else if group.empty_since_ms.is_none() && self.classic.member_count(key) == 0 {
             // Retain the group even without commits: it records which partitions start at their
             // first record.
             let now_ms = self.context.now.wall_ms;
             self.write(key, Change::group(group.kind, group.epoch, Some(now_ms)));
         }
         if let Some(group) = self.groups.get_mut(key) {
-            group.divided = Some(self.topology_number);
+            group.assigned_topology = Some(self.topology_version);
         }
         self.arm(key);
     }
 
-    fn divide_among_members(&mut self, key: &GroupKey) {
+    fn rebalance_members(&mut self, key: &GroupKey) {
         let group = self.groups.get(key).expect("the group has members");
-        let members = group.in_order();
-        let subscribed = group.subscribed(&members, &self.topology).into_iter();
+        let members = group.sorted_members();
+        let subscribed = group
+            .subscribers_by_topic(&members, &self.topology)
+            .into_iter();
         let topics = subscribed.filter_map(|(name, members)| {
-            let shape = self.topology.topic(name)?;
-            Some(Shared {
-                topic: shape.id,
-                partitions: shape.partitions,
+            let topic_info = self.topology.topic(name)?;
+            Some(SubscribedTopic {
+                topic: topic_info.id,
+                partitions: topic_info.partitions,
                 members,
             })
         });
         let topics: Vec<_> = topics.collect();
-        let division = group.assignor().divide(&topics, &group.division(&members));
-        let member = |number: usize| members.get(number).copied().cloned();
-        let owners = division.into_iter();
-        let owners = owners.filter_map(|(partition, number)| Some((partition, member(number)?)));
+        let assignment = group
+            .assignor()
+            .assign(&topics, &group.assignment(&members));
+        let member = |index: usize| members.get(index).copied().cloned();
+        let owners = assignment.into_iter();
+        let owners = owners.filter_map(|(partition, index)| Some((partition, member(index)?)));
         let owners: BTreeMap<_, _> = owners.collect();
         // These topics were subscribed to before they existed.
-        let new = topics.iter().map(|shared| shared.topic);
+        let new = topics.iter().map(|subscribed_topic| subscribed_topic.topic);
         let new = new.filter(|topic| !group.topics.contains_key(topic));
         for topic in new.collect::<Vec<_>>() {
             self.write(key, Change::topic(topic, 0));
@@ -157,15 +161,21 @@ impl Coordinator {
         let mut changes: BTreeMap<_, Vec<_>> = BTreeMap::new();
         let mut next_owners = BTreeMap::new();
         for (id, member) in &group.members {
-            for (&partition, &hold) in &member.kept.holds {
+            for (&partition, &ownership) in &member.membership.owned {
                 let owner = owners.remove(&partition);
-                let revoked = match (owner.as_ref() == Some(id), hold.revoked) {
+                let revoked = match (owner.as_ref() == Some(id), ownership.revoked) {
                     (true, Some(_)) => None,
                     (false, None) => Some(epoch),
-                    _ => hold.revoked,
+                    _ => ownership.revoked,
                 };
-                if revoked != hold.revoked {
-                    let change = (partition, Hold { revoked, ..hold });
+                if revoked != ownership.revoked {
+                    let change = (
+                        partition,
+                        Ownership {
+                            revoked,
+                            ..ownership
+                        },
+                    );
                     changes.entry(id.clone()).or_default().push(change);
                 }
                 if let Some(owner) = owner.filter(|owner| owner != id) {
@@ -181,7 +191,7 @@ impl Coordinator {
             changes
                 .entry(owner)
                 .or_default()
-                .push((partition, given(epoch)));
+                .push((partition, granted(epoch)));
         }
         self.assign(key, epoch, changes);
     }
@@ -191,27 +201,27 @@ impl Coordinator {
     pub(super) fn release(&mut self, key: &GroupKey, id: &MemberId, epoch: GroupEpoch) {
         let group = self.groups.get_mut(key).expect("the group has a member");
         let member = group.members.get_mut(id).expect("the caller was validated");
-        if member.revoking_ms.is_none() || self.context.storage_full {
+        if member.revoking_since_ms.is_none() || self.context.storage_full {
             return;
         }
-        let is_released = |hold: &Hold| {
+        let is_released = |ownership: &Ownership| {
             let confirmed = |revoked| {
                 revoked <= epoch || planted::instead(Bug::GroupReleaseUnconfirmed, false, true)
             };
-            hold.revoked.is_some_and(confirmed)
+            ownership.revoked.is_some_and(confirmed)
         };
-        let holds = member.kept.holds.iter();
-        let released = holds.filter(|(_, hold)| is_released(hold));
+        let owned = member.membership.owned.iter();
+        let released = owned.filter(|(_, ownership)| is_released(ownership));
         let released: Vec<_> = released.map(|(partition, _)| *partition).collect();
         if released.is_empty() {
             return;
         }
-        let mut kept = member.kept.clone();
+        let mut membership = member.membership.clone();
         for partition in &released {
-            kept.holds.remove(partition);
+            membership.owned.remove(partition);
         }
         // The member is making progress, so restart the timeout for its remaining revocations.
-        member.revoking_ms = None;
+        member.revoking_since_ms = None;
         let next = group.epoch.next();
         let mut changes: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for partition in released {
@@ -219,11 +229,11 @@ impl Coordinator {
                 changes
                     .entry(owner)
                     .or_default()
-                    .push((partition, given(next)));
+                    .push((partition, granted(next)));
             }
         }
-        self.write(key, Change::Member(id.clone(), kept));
-        self.time_revoking(key, id);
+        self.write(key, Change::Member(id.clone(), membership));
+        self.update_revocation_timer(key, id);
         self.assign(key, next, changes);
     }
 
@@ -232,20 +242,20 @@ impl Coordinator {
         &mut self,
         key: &GroupKey,
         epoch: GroupEpoch,
-        changes: BTreeMap<MemberId, Vec<(PartitionKey, Hold)>>,
+        changes: BTreeMap<MemberId, Vec<(PartitionKey, Ownership)>>,
     ) {
         let mut assigned = Vec::new();
-        for (id, holds) in changes {
+        for (id, owned) in changes {
             let group = self.groups.get(key).expect("the group has members");
             let member = group
                 .members
                 .get(&id)
                 .expect("partitions go to members only");
-            let mut kept = member.kept.clone();
-            kept.epoch = epoch;
-            kept.holds.extend(holds);
-            self.write(key, Change::Member(id.clone(), kept));
-            self.time_revoking(key, &id);
+            let mut membership = member.membership.clone();
+            membership.epoch = epoch;
+            membership.owned.extend(owned);
+            self.write(key, Change::Member(id.clone(), membership));
+            self.update_revocation_timer(key, &id);
             assigned.push(id);
         }
         for member in assigned {
@@ -255,24 +265,24 @@ impl Coordinator {
                 member,
                 epoch,
             };
-            self.outbox.after(self.outbox.end(), output);
+            self.outbox.release_after(self.outbox.end(), output);
         }
     }
 
     /// Starts or clears the member's revocation timer.
-    fn time_revoking(&mut self, key: &GroupKey, id: &MemberId) {
+    fn update_revocation_timer(&mut self, key: &GroupKey, id: &MemberId) {
         let now_ms = self.context.now.monotonic_ms;
         let group = self.groups.get_mut(key);
         if let Some(member) = group.and_then(|group| group.members.get_mut(id)) {
-            let revoking = member.kept.revoking().next().is_some();
-            member.revoking_ms = revoking.then(|| member.revoking_ms.unwrap_or(now_ms));
+            let revoking = member.membership.revoking().next().is_some();
+            member.revoking_since_ms = revoking.then(|| member.revoking_since_ms.unwrap_or(now_ms));
         }
     }
 }
 
 /// Returns the ownership of a newly granted partition.
-fn given(since: GroupEpoch) -> Hold {
-    Hold {
+fn granted(since: GroupEpoch) -> Ownership {
+    Ownership {
         since,
         revoked: None,
     }

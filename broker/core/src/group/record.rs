@@ -11,7 +11,7 @@ use prost::Message as _;
 use super::assignor::Assignor;
 use super::classic::{generation_message, read_generation};
 use super::key::{GroupEpoch, GroupKey, InstanceId, KeyError, MemberId};
-use super::state::{Change, Client, CommittedOffset, GroupKind, Hold, Membership};
+use super::state::{Change, Client, CommittedOffset, GroupKind, Membership, Ownership};
 use super::subscription::{Subscription, TopicPattern};
 use crate::ids::{PartitionIdx, TopicId};
 use crate::metadata::WireError;
@@ -39,18 +39,18 @@ pub(super) fn encode(group: &GroupKey, change: &Change) -> Vec<u8> {
         }),
         Change::GroupDeleted => Body::GroupDeleted(pb::GroupDeleted {}),
         Change::Generation(generation) => Body::Generation(generation_message(generation)),
-        Change::Member(id, kept) => Body::Member(Box::new(member_message(id, kept))),
+        Change::Member(id, membership) => Body::Member(Box::new(member_message(id, membership))),
         Change::MemberRemoved(id) => Body::MemberRemoved(id.as_str().to_owned()),
         Change::Topic {
             topic,
-            partitions_at_first,
+            initial_partitions,
             offsets,
         } => Body::TopicOffsets(pb::TopicOffsets {
             id: topic.0.as_bytes().to_vec(),
-            initial_partitions: *partitions_at_first,
+            initial_partitions: *initial_partitions,
             offsets: offsets.iter().map(offset_message).collect(),
         }),
-        Change::TopicForgotten(topic) => Body::TopicRemoved(topic.0.as_bytes().to_vec()),
+        Change::TopicRemoved(topic) => Body::TopicRemoved(topic.0.as_bytes().to_vec()),
     };
     let envelope = pb::Record {
         version: VERSION,
@@ -60,13 +60,13 @@ pub(super) fn encode(group: &GroupKey, change: &Change) -> Vec<u8> {
     envelope.encode_to_vec()
 }
 
-fn member_message(id: &MemberId, kept: &Membership) -> pb::Member {
-    let mut holds: BTreeMap<_, Vec<u32>> = BTreeMap::new();
-    for (key, hold) in &kept.holds {
-        let alike = (key.topic, hold.since, hold.revoked);
-        holds.entry(alike).or_default().push(key.index);
+fn member_message(id: &MemberId, membership: &Membership) -> pb::Member {
+    let mut owned: BTreeMap<_, Vec<u32>> = BTreeMap::new();
+    for (key, ownership) in &membership.owned {
+        let bucket = (key.topic, ownership.since, ownership.revoked);
+        owned.entry(bucket).or_default().push(key.index);
     }
-    let hold = |((topic, since, revoked), partitions): (
+    let ownership = |((topic, since, revoked), partitions): (
         (uuid::Uuid, GroupEpoch, Option<GroupEpoch>),
         Vec<u32>,
     )| pb::OwnedPartitions {
@@ -77,32 +77,32 @@ fn member_message(id: &MemberId, kept: &Membership) -> pb::Member {
     };
     pb::Member {
         id: id.as_str().to_owned(),
-        instance_id: kept
+        instance_id: membership
             .instance
             .as_ref()
             .map(|instance| instance.as_str().to_owned()),
-        client_id: kept.client.id.clone(),
-        client_address: kept.client.address.clone(),
-        topics: kept
+        client_id: membership.client.id.clone(),
+        client_address: membership.client.address.clone(),
+        topics: membership
             .subscription
             .topics()
             .iter()
             .map(|name| name.as_str().to_owned())
             .collect(),
-        pattern: kept
+        pattern: membership
             .subscription
             .pattern()
             .map(|pattern| pattern.as_str().to_owned()),
-        assignor: match kept.assignor {
+        assignor: match membership.assignor {
             Assignor::Sticky => pb::Assignor::Sticky.into(),
             Assignor::Range => pb::Assignor::Range.into(),
             Assignor::RoundRobin => pb::Assignor::RoundRobin.into(),
         },
-        session_timeout_ms: kept.session_timeout_ms,
-        rebalance_timeout_ms: kept.rebalance_timeout_ms,
-        join_epoch: kept.joined.0,
-        assignment_epoch: kept.epoch.0,
-        owned_partitions: holds.into_iter().map(hold).collect(),
+        session_timeout_ms: membership.session_timeout_ms,
+        rebalance_timeout_ms: membership.rebalance_timeout_ms,
+        join_epoch: membership.join_epoch.0,
+        assignment_epoch: membership.epoch.0,
+        owned_partitions: owned.into_iter().map(ownership).collect(),
     }
 }
 
@@ -132,7 +132,7 @@ pub(super) fn decode(value: &[u8]) -> Result<(GroupKey, Change), WireError> {
             known: VERSION.into(),
         });
     }
-    let group = GroupKey::parse(&envelope.group).map_err(bad_key)?;
+    let group = GroupKey::parse(&envelope.group).map_err(invalid_key)?;
     let change = match envelope.body {
         None => return Err(malformed("the body of a group's record", "missing")),
         Some(Body::GroupState(message)) => Change::Group {
@@ -148,19 +148,19 @@ pub(super) fn decode(value: &[u8]) -> Result<(GroupKey, Change), WireError> {
         },
         Some(Body::GroupDeleted(_)) => Change::GroupDeleted,
         Some(Body::Member(message)) => {
-            let id = MemberId::new(&message.id).map_err(bad_key)?;
+            let id = MemberId::new(&message.id).map_err(invalid_key)?;
             Change::Member(id, read_member(*message)?)
         }
         Some(Body::MemberRemoved(id)) => {
-            Change::MemberRemoved(MemberId::new(&id).map_err(bad_key)?)
+            Change::MemberRemoved(MemberId::new(&id).map_err(invalid_key)?)
         }
         Some(Body::TopicOffsets(message)) => Change::Topic {
             topic: topic_id(&message.id)?,
-            partitions_at_first: message.initial_partitions,
+            initial_partitions: message.initial_partitions,
             offsets: message.offsets.into_iter().map(read_offset).collect(),
         },
         Some(Body::Generation(message)) => Change::Generation(Box::new(read_generation(message)?)),
-        Some(Body::TopicRemoved(id)) => Change::TopicForgotten(topic_id(&id)?),
+        Some(Body::TopicRemoved(id)) => Change::TopicRemoved(topic_id(&id)?),
     };
     Ok((group, change))
 }
@@ -170,28 +170,29 @@ fn read_member(message: pb::Member) -> Result<Membership, WireError> {
     let pattern = match &message.pattern {
         None => None,
         Some(text) => Some(
-            TopicPattern::stored(text).ok_or_else(|| malformed("the pattern of a member", text))?,
+            TopicPattern::from_stored(text)
+                .ok_or_else(|| malformed("the pattern of a member", text))?,
         ),
     };
-    let mut holds = BTreeMap::new();
-    for held in message.owned_partitions {
-        let topic = topic_id(&held.topic)?;
-        let hold = Hold {
-            since: epoch(held.assigned_epoch)?,
-            revoked: held.revoked_epoch.map(epoch).transpose()?,
+    let mut owned = BTreeMap::new();
+    for entry in message.owned_partitions {
+        let topic = topic_id(&entry.topic)?;
+        let ownership = Ownership {
+            since: epoch(entry.assigned_epoch)?,
+            revoked: entry.revoked_epoch.map(epoch).transpose()?,
         };
-        let keys = held
+        let keys = entry
             .partitions
             .into_iter()
             .map(|index| topic.partition(PartitionIdx(index)));
-        holds.extend(keys.map(|key| (key, hold)));
+        owned.extend(keys.map(|key| (key, ownership)));
     }
     Ok(Membership {
         instance: message
             .instance_id
             .map(|text| InstanceId::new(&text))
             .transpose()
-            .map_err(bad_key)?,
+            .map_err(invalid_key)?,
         client: Client {
             id: message.client_id,
             address: message.client_address,
@@ -208,9 +209,9 @@ fn read_member(message: pb::Member) -> Result<Membership, WireError> {
         },
         session_timeout_ms: message.session_timeout_ms,
         rebalance_timeout_ms: message.rebalance_timeout_ms,
-        joined: epoch(message.join_epoch)?,
+        join_epoch: epoch(message.join_epoch)?,
         epoch: epoch(message.assignment_epoch)?,
-        holds,
+        owned,
     })
 }
 
@@ -243,7 +244,7 @@ pub(super) fn topic_id(bytes: &[u8]) -> Result<TopicId, WireError> {
     TopicId::from_slice(bytes).ok_or_else(|| malformed("the id of a topic", bytes))
 }
 
-pub(super) fn bad_key(error: KeyError) -> WireError {
+pub(super) fn invalid_key(error: KeyError) -> WireError {
     WireError::Malformed(error.to_string())
 }
 

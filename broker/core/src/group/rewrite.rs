@@ -9,8 +9,8 @@
 use headwater_log::planted::{self, Bug};
 
 use super::coordinator::{Coordinator, Rewrite};
-use super::effect::Output;
-use super::limits::REWRITE_TURNS_MAX;
+use super::limits::REWRITE_STEPS_MAX;
+use super::messages::Output;
 use super::record::encode;
 use super::state::Change;
 
@@ -31,10 +31,10 @@ impl Coordinator {
             },
             None => return,
         };
-        let enough_bytes = written_bytes + self.groups.bytes() as u64 / REWRITE_TURNS_MAX;
+        let budget_bytes = written_bytes + self.groups.bytes() as u64 / REWRITE_STEPS_MAX;
         let mut rewritten_bytes = 0;
-        while let Some((key, group)) = self.groups.behind(rewrite.last.as_ref()).next() {
-            if rewritten_bytes >= enough_bytes {
+        while let Some((key, group)) = self.groups.after(rewrite.last.as_ref()).next() {
+            if rewritten_bytes >= budget_bytes {
                 self.rewrite = Some(rewrite);
                 return;
             }
@@ -54,12 +54,13 @@ impl Coordinator {
             true => start,
             false => self.outbox.end(),
         };
-        self.outbox.forget_bytes(rewrite.log_bytes_before);
-        self.outbox.after(end, Output::MoveStart(rewrite.start));
+        self.outbox.subtract_log_bytes(rewrite.log_bytes_before);
+        self.outbox
+            .release_after(end, Output::AdvanceLogStart(rewrite.start));
     }
 
     /// Returns the log size that triggers a rewrite.
     fn log_bytes_max(&self) -> u64 {
-        self.config.log_bytes_rewrite + 3 * self.groups.bytes() as u64
+        self.config.rewrite_threshold_bytes + 3 * self.groups.bytes() as u64
     }
 }

@@ -59,7 +59,7 @@ pub struct Client {
 
 impl Client {
     /// Truncates both strings to the limit. They are only displayed.
-    pub(super) fn cut(mut self) -> Client {
+    pub(super) fn truncated(mut self) -> Client {
         for text in [&mut self.id, &mut self.address] {
             text.truncate(text.floor_char_boundary(CLIENT_BYTES_MAX));
         }
@@ -69,7 +69,7 @@ impl Client {
 
 /// A member's ownership of a partition.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) struct Hold {
+pub(super) struct Ownership {
     /// The epoch since which the member has owned the partition continuously.
     pub(super) since: GroupEpoch,
     /// The epoch that revoked it. No other member gets it until this member acknowledges that epoch
@@ -87,23 +87,29 @@ pub(super) struct Membership {
     pub(super) session_timeout_ms: u32,
     pub(super) rebalance_timeout_ms: u32,
     /// Epoch of the latest join. Distinguishes the current connection from earlier ones.
-    pub(super) joined: GroupEpoch,
+    pub(super) join_epoch: GroupEpoch,
     /// Epoch of the current assignment.
     pub(super) epoch: GroupEpoch,
     /// All partitions that the member may still be consuming, including revoked ones.
-    pub(super) holds: BTreeMap<PartitionKey, Hold>,
+    pub(super) owned: BTreeMap<PartitionKey, Ownership>,
 }
 
 impl Membership {
     /// Returns the owned partitions that are not revoked.
     pub(super) fn assigned(&self) -> impl Iterator<Item = PartitionKey> {
-        let assigned = self.holds.iter().filter(|(_, hold)| hold.revoked.is_none());
+        let assigned = self
+            .owned
+            .iter()
+            .filter(|(_, ownership)| ownership.revoked.is_none());
         assigned.map(|(key, _)| *key)
     }
 
     /// Returns the revoked partitions that are not yet released.
     pub(super) fn revoking(&self) -> impl Iterator<Item = PartitionKey> {
-        let revoking = self.holds.iter().filter(|(_, hold)| hold.revoked.is_some());
+        let revoking = self
+            .owned
+            .iter()
+            .filter(|(_, ownership)| ownership.revoked.is_some());
         revoking.map(|(key, _)| *key)
     }
 
@@ -112,19 +118,19 @@ impl Membership {
             .instance
             .as_ref()
             .map_or(0, |instance| instance.as_str().len());
-        let texts = instance + self.client.id.len() + self.client.address.len();
-        MEMBER_BYTES + texts + self.subscription.bytes() + self.holds.len() * HOLD_BYTES
+        let strings = instance + self.client.id.len() + self.client.address.len();
+        MEMBER_BYTES + strings + self.subscription.bytes() + self.owned.len() * OWNERSHIP_BYTES
     }
 }
 
 /// A member's persistent and volatile state.
 #[derive(Debug)]
 pub(super) struct Member {
-    pub(super) kept: Membership,
+    pub(super) membership: Membership,
     /// Monotonic time of the last heartbeat or other request.
-    pub(super) heard_ms: u64,
+    pub(super) last_heartbeat_ms: u64,
     /// Monotonic time since which the member has had unreleased revoked partitions.
-    pub(super) revoking_ms: Option<u64>,
+    pub(super) revoking_since_ms: Option<u64>,
 }
 
 /// A group's state for one topic.
@@ -132,7 +138,7 @@ pub(super) struct Member {
 pub(super) struct GroupTopic {
     /// The topic's partition count when the group first subscribed. Partitions added later are
     /// consumed from their first record.
-    pub(super) partitions_at_first: u32,
+    pub(super) initial_partitions: u32,
     pub(super) offsets: BTreeMap<PartitionIdx, CommittedOffset>,
 }
 
@@ -147,7 +153,7 @@ impl GroupTopic {
 const GROUP_BYTES: usize = 640;
 const TOPIC_BYTES: usize = 320;
 const MEMBER_BYTES: usize = 768;
-const HOLD_BYTES: usize = 80;
+const OWNERSHIP_BYTES: usize = 80;
 const OFFSET_BYTES: usize = 96;
 
 fn offset_bytes(offset: &CommittedOffset) -> usize {
@@ -167,10 +173,10 @@ pub(super) struct Group {
     pub(super) generation: Option<Box<Generation>>,
 
     /// End offset of the group's last record. Responses about the group wait until it is committed.
-    pub(super) written: Offset,
+    pub(super) written_end: Offset,
     /// The coordinator's topology version at the last assignment. `None` if a new assignment is
     /// needed.
-    pub(super) divided: Option<u64>,
+    pub(super) assigned_topology: Option<u64>,
     /// Target owners of the partitions that are not yet released. Not persisted: recomputed after a
     /// restart.
     pub(super) next_owners: BTreeMap<PartitionKey, MemberId>,
@@ -194,10 +200,10 @@ pub(super) enum Change {
     /// Offsets that are not listed are unchanged. `None` deletes an offset.
     Topic {
         topic: TopicId,
-        partitions_at_first: u32,
+        initial_partitions: u32,
         offsets: Vec<(PartitionIdx, Option<CommittedOffset>)>,
     },
-    TopicForgotten(TopicId),
+    TopicRemoved(TopicId),
 }
 
 impl Change {
@@ -211,10 +217,10 @@ impl Change {
     }
 
     /// Registers a topic that is new to the group.
-    pub(super) fn topic(topic: TopicId, partitions_at_first: u32) -> Change {
+    pub(super) fn topic(topic: TopicId, initial_partitions: u32) -> Change {
         Change::Topic {
             topic,
-            partitions_at_first,
+            initial_partitions,
             offsets: Vec::new(),
         }
     }
@@ -222,14 +228,14 @@ impl Change {
     /// Splits one topic's offsets into changes that each fit in a record.
     pub(super) fn offsets(
         topic: TopicId,
-        partitions_at_first: u32,
+        initial_partitions: u32,
         offsets: &[(PartitionIdx, Option<CommittedOffset>)],
     ) -> impl Iterator<Item = Change> {
         offsets
             .chunks(OFFSETS_PER_RECORD_MAX)
             .map(move |offsets| Change::Topic {
                 topic,
-                partitions_at_first,
+                initial_partitions,
                 offsets: offsets.to_vec(),
             })
     }
@@ -244,38 +250,42 @@ impl Group {
             members: BTreeMap::new(),
             topics: BTreeMap::new(),
             generation: None,
-            written: Offset::ZERO,
-            divided: None,
+            written_end: Offset::ZERO,
+            assigned_topology: None,
             next_owners: BTreeMap::new(),
             timer_ms: None,
         }
     }
 
     /// Returns the number of records needed to describe the group.
-    fn parts(&self) -> usize {
+    fn record_count(&self) -> usize {
         1 + self.members.len() + self.topics.len() + usize::from(self.generation.is_some())
     }
 
     /// Returns the static member with this instance id.
     pub(super) fn instance(&self, instance: &InstanceId) -> Option<&MemberId> {
-        let named = |member: &Member| member.kept.instance.as_ref() == Some(instance);
+        let has_instance = |member: &Member| member.membership.instance.as_ref() == Some(instance);
         let mut members = self.members.iter();
-        members.find(|(_, member)| named(member)).map(|(id, _)| id)
+        members
+            .find(|(_, member)| has_instance(member))
+            .map(|(id, _)| id)
     }
 
     /// Returns the changes that recreate the group.
     pub(super) fn changes(&self) -> Vec<Change> {
         let mut changes = vec![Change::group(self.kind, self.epoch, self.empty_since_ms)];
-        for (&topic, known) in &self.topics {
-            let offsets = known.offsets.iter();
+        for (&topic, state) in &self.topics {
+            let offsets = state.offsets.iter();
             let offsets: Vec<_> = offsets
-                .map(|(at, offset)| (*at, Some(offset.clone())))
+                .map(|(partition, offset)| (*partition, Some(offset.clone())))
                 .collect();
-            changes.push(Change::topic(topic, known.partitions_at_first));
-            changes.extend(Change::offsets(topic, known.partitions_at_first, &offsets));
+            changes.push(Change::topic(topic, state.initial_partitions));
+            changes.extend(Change::offsets(topic, state.initial_partitions, &offsets));
         }
         let members = self.members.iter();
-        changes.extend(members.map(|(id, member)| Change::Member(id.clone(), member.kept.clone())));
+        changes.extend(
+            members.map(|(id, member)| Change::Member(id.clone(), member.membership.clone())),
+        );
         changes.extend(self.generation.clone().map(Change::Generation));
         changes
     }
@@ -292,8 +302,8 @@ impl Group {
                 self.epoch = self.epoch.max(epoch);
                 self.empty_since_ms = empty_since_ms;
                 // Only a non-empty classic group has a generation.
-                let is_over = kind != GroupKind::Classic || empty_since_ms.is_some();
-                let ended = self.generation.take_if(|_| is_over);
+                let generation_ended = kind != GroupKind::Classic || empty_since_ms.is_some();
+                let ended = self.generation.take_if(|_| generation_ended);
                 (0, ended.map_or(0, |generation| generation.bytes()))
             }
             Change::Generation(generation) => {
@@ -304,20 +314,20 @@ impl Group {
                 let before = self.generation.replace(generation);
                 (bytes, before.map_or(0, |before| before.bytes()))
             }
-            Change::Member(id, kept) => {
-                self.epoch = self.epoch.max(kept.epoch).max(kept.joined);
+            Change::Member(id, membership) => {
+                self.epoch = self.epoch.max(membership.epoch).max(membership.join_epoch);
                 self.empty_since_ms = None;
-                let bytes = kept.bytes();
+                let bytes = membership.bytes();
                 match self.members.get_mut(&id) {
                     Some(member) => {
-                        let before = std::mem::replace(&mut member.kept, kept);
+                        let before = std::mem::replace(&mut member.membership, membership);
                         (bytes, before.bytes())
                     }
                     None => {
                         let member = Member {
-                            kept,
-                            heard_ms: 0,
-                            revoking_ms: None,
+                            membership,
+                            last_heartbeat_ms: 0,
+                            revoking_since_ms: None,
                         };
                         self.members.insert(id, Box::new(member));
                         (bytes, 0)
@@ -326,28 +336,28 @@ impl Group {
             }
             Change::MemberRemoved(id) => {
                 let member = self.members.remove(&id);
-                (0, member.map_or(0, |member| member.kept.bytes()))
+                (0, member.map_or(0, |member| member.membership.bytes()))
             }
             Change::Topic {
                 topic,
-                partitions_at_first,
+                initial_partitions,
                 offsets,
             } => {
                 let is_new = !self.topics.contains_key(&topic);
-                let (mut more, mut less) = (if is_new { TOPIC_BYTES } else { 0 }, 0);
+                let (mut added, mut freed) = (if is_new { TOPIC_BYTES } else { 0 }, 0);
                 let topic = self.topics.entry(topic).or_default();
-                topic.partitions_at_first = partitions_at_first;
+                topic.initial_partitions = initial_partitions;
                 for (partition, offset) in offsets {
-                    more += offset.as_ref().map_or(0, offset_bytes);
+                    added += offset.as_ref().map_or(0, offset_bytes);
                     let before = match offset {
                         Some(offset) => topic.offsets.insert(partition, offset),
                         None => topic.offsets.remove(&partition),
                     };
-                    less += before.as_ref().map_or(0, offset_bytes);
+                    freed += before.as_ref().map_or(0, offset_bytes);
                 }
-                (more, less)
+                (added, freed)
             }
-            Change::TopicForgotten(topic) => {
+            Change::TopicRemoved(topic) => {
                 let topic = self.topics.remove(&topic);
                 (0, topic.map_or(0, |topic| topic.bytes()))
             }
@@ -371,11 +381,14 @@ impl Groups {
         let name_bytes = key.as_str().len();
         if matches!(change, Change::GroupDeleted) {
             if let Some(group) = self.groups.remove(key) {
-                let members = group.members.values().map(|member| member.kept.bytes());
+                let members = group
+                    .members
+                    .values()
+                    .map(|member| member.membership.bytes());
                 let topics = group.topics.values().map(GroupTopic::bytes);
                 let generation = group.generation.iter().map(|generation| generation.bytes());
                 self.bytes -= members.chain(topics).chain(generation).sum::<usize>();
-                self.bytes -= GROUP_BYTES + group.parts() * name_bytes;
+                self.bytes -= GROUP_BYTES + group.record_count() * name_bytes;
             }
             return;
         }
@@ -387,10 +400,11 @@ impl Groups {
             .groups
             .get_mut(key)
             .expect("the group was inserted above");
-        group.written = end;
-        let parts = group.parts();
-        let (more, less) = group.apply(change);
-        self.bytes = self.bytes + more + group.parts() * name_bytes - less - parts * name_bytes;
+        group.written_end = end;
+        let records = group.record_count();
+        let (added, freed) = group.apply(change);
+        self.bytes =
+            self.bytes + added + group.record_count() * name_bytes - freed - records * name_bytes;
     }
 
     pub(super) fn get(&self, key: &GroupKey) -> Option<&Group> {
@@ -402,7 +416,7 @@ impl Groups {
     }
 
     /// Returns the groups whose key sorts after `after`, or all groups.
-    pub(super) fn behind<'s>(&'s self, after: Option<&GroupKey>) -> Range<'s, GroupKey, Group> {
+    pub(super) fn after<'s>(&'s self, after: Option<&GroupKey>) -> Range<'s, GroupKey, Group> {
         use std::ops::Bound::{Excluded, Unbounded};
         self.groups
             .range::<GroupKey, _>((after.map_or(Unbounded, Excluded), Unbounded))

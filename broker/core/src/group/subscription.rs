@@ -65,7 +65,7 @@ impl TopicPattern {
         // Compile the bare pattern first, to reject one that is only valid inside the anchoring
         // parentheses.
         compile(pattern)?;
-        whole(pattern)?;
+        compile_anchored(pattern)?;
         Ok(TopicPattern(format!("{namespace}/{pattern}").into()))
     }
 
@@ -76,13 +76,13 @@ impl TopicPattern {
 
     /// Restores the output of [`TopicPattern::as_str`] without compiling it, so that a stricter
     /// regex library cannot make a stored group unreadable.
-    pub fn stored(text: &str) -> Option<TopicPattern> {
+    pub fn from_stored(text: &str) -> Option<TopicPattern> {
         text.contains('/').then(|| TopicPattern(text.into()))
     }
 
     fn matching<'t>(&self, topology: &'t Topology) -> Vec<&'t TopicName> {
         let (namespace, pattern) = self.0.split_once('/').expect("a pattern has a slash");
-        let Ok(pattern) = whole(pattern) else {
+        let Ok(pattern) = compile_anchored(pattern) else {
             tracing::error!(
                 pattern = self.as_str(),
                 "a group's pattern is not a valid regular expression and matches nothing"
@@ -104,7 +104,7 @@ impl fmt::Debug for TopicPattern {
     }
 }
 
-fn whole(pattern: &str) -> Result<Regex, SubscriptionError> {
+fn compile_anchored(pattern: &str) -> Result<Regex, SubscriptionError> {
     compile(&format!("^(?:{pattern})$"))
 }
 
@@ -143,7 +143,7 @@ impl Subscription {
 
     /// Creates a classic member's subscription. It may be empty, because such a client resolves
     /// patterns itself.
-    pub fn of_topics(topics: Vec<TopicName>) -> Result<Subscription, SubscriptionError> {
+    pub fn from_topics(topics: Vec<TopicName>) -> Result<Subscription, SubscriptionError> {
         match topics.is_empty() {
             true => Ok(Subscription {
                 topics,
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn a_subscription_finds_the_topics_that_exist() {
+    fn subscription_matches_existing_topics() {
         assert_eq!(
             matching(&["orders", "nothing", "bills"], None),
             ["bills", "orders"]
@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_pattern_is_refused_with_the_reason() {
+    fn invalid_pattern_is_rejected_with_a_reason() {
         let parse = |pattern: &str| TopicPattern::parse(pattern, "default").unwrap_err();
         for pattern in ["(", "a)|(b", "*"] {
             assert!(

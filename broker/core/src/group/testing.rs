@@ -11,7 +11,7 @@ use super::state::{Change, Groups};
 use super::*;
 use crate::ids::{PartitionIdx, TopicId};
 use crate::names::TopicName;
-use crate::replica::{Ticket, TurnContext};
+use crate::replica::{StepContext, Ticket};
 
 pub(super) fn topic_id(number: u128) -> TopicId {
     TopicId(Uuid::from_u128(number))
@@ -23,12 +23,12 @@ pub(super) fn name(text: &str) -> TopicName {
 
 /// Builds a topology from names and partition counts. Topic ids start at 1.
 pub(super) fn topology(topics: &[(&str, u32)]) -> Topology {
-    let shape = |(number, (text, partitions)): (u128, &(&str, u32))| {
+    let entry = |(number, (text, partitions)): (u128, &(&str, u32))| {
         let id = topic_id(number);
         let partitions = *partitions;
-        (name(text), TopicShape { id, partitions })
+        (name(text), TopicInfo { id, partitions })
     };
-    Topology::new((1..).zip(topics).map(shape))
+    Topology::new((1..).zip(topics).map(entry))
 }
 
 /// Partition `index` of the topic with id `topic`.
@@ -64,52 +64,52 @@ pub(super) fn key(name: &str) -> GroupKey {
 }
 
 /// Returns the persistent state of all groups.
-pub(super) fn written(groups: &Groups) -> Vec<(GroupKey, Vec<Change>)> {
-    let groups = groups.behind(None);
+pub(super) fn persistent_state(groups: &Groups) -> Vec<(GroupKey, Vec<Change>)> {
+    let groups = groups.after(None);
     groups
         .map(|(key, group)| (key.clone(), group.changes()))
         .collect()
 }
 
 /// A coordinator with its log.
-pub(super) struct Bench {
+pub(super) struct Harness {
     pub(super) coordinator: Coordinator,
     pub(super) config: GroupConfig,
-    pub(super) context: TurnContext,
+    pub(super) context: StepContext,
     pub(super) topology: Arc<Topology>,
     pub(super) log: Vec<Batch>,
     pub(super) log_start: Offset,
     committed: Offset,
     /// If set, each step during a rewrite compares a replay of the log with the coordinator's
     /// state.
-    pub(super) watched: bool,
+    pub(super) verify_rewrites: bool,
     /// While set, nothing is committed.
-    pub(super) held_up: bool,
-    answers: HashMap<Ticket, Result<Answer, Refusal>>,
+    pub(super) commits_paused: bool,
+    responses: HashMap<Ticket, Result<Response, Rejection>>,
     /// Members that were notified of a new assignment.
     pub(super) assigned: Vec<String>,
     pub(super) tickets: u64,
 }
 
-impl Bench {
-    pub(super) fn new(topics: &[(&str, u32)]) -> Bench {
-        Bench::with_config(topics, GroupConfig::default())
+impl Harness {
+    pub(super) fn new(topics: &[(&str, u32)]) -> Harness {
+        Harness::with_config(topics, GroupConfig::default())
     }
 
-    pub(super) fn with_config(topics: &[(&str, u32)], config: GroupConfig) -> Bench {
-        let context = TurnContext {
+    pub(super) fn with_config(topics: &[(&str, u32)], config: GroupConfig) -> Harness {
+        let context = StepContext {
             now: Now {
                 monotonic_ms: 1_000_000,
                 wall_ms: 1_700_000_000_000,
             },
             storage_full: false,
             wall_clock_suspect: false,
-            cut_off: false,
+            lease_expired: false,
             within_grace: false,
         };
         let topology = Arc::new(topology(topics));
         let replay = Replay::new(Offset::ZERO);
-        Bench {
+        Harness {
             coordinator: Coordinator::new(config, replay, topology.clone(), &context),
             config,
             context,
@@ -117,9 +117,9 @@ impl Bench {
             log: Vec::new(),
             log_start: Offset::ZERO,
             committed: Offset::ZERO,
-            watched: false,
-            held_up: false,
-            answers: HashMap::new(),
+            verify_rewrites: false,
+            commits_paused: false,
+            responses: HashMap::new(),
             assigned: Vec::new(),
             tickets: 0,
         }
@@ -132,9 +132,9 @@ impl Bench {
     }
 
     /// Steps the coordinator, then keeps stepping until its records are committed.
-    pub(super) fn turn(&mut self, inputs: Vec<Input>) {
+    pub(super) fn run(&mut self, inputs: Vec<Input>) {
         self.step(inputs);
-        while !self.held_up && self.committed < self.log_end() {
+        while !self.commits_paused && self.committed < self.log_end() {
             self.committed = self.log_end();
             self.step(vec![Input::Committed(self.committed)]);
         }
@@ -142,26 +142,29 @@ impl Bench {
 
     fn step(&mut self, inputs: Vec<Input>) {
         let log_start = self.log_start;
-        for output in self.coordinator.turn(&self.context, inputs) {
+        for output in self.coordinator.step(&self.context, inputs) {
             match output {
-                Output::Append { at, batch } => {
+                Output::Append {
+                    base_offset: at,
+                    batch,
+                } => {
                     assert_eq!(at, self.log_end(), "a coordinator knows where its log ends");
                     self.log.push(batch.stamped(at, LeaderEpoch(1)));
                 }
-                Output::Answer(ticket, result) => {
+                Output::Response(ticket, result) => {
                     assert!(
-                        self.answers.insert(ticket, result).is_none(),
+                        self.responses.insert(ticket, result).is_none(),
                         "one response per request"
                     );
                 }
                 Output::Assigned { member, .. } => self.assigned.push(member.to_string()),
-                Output::MoveStart(start) => self.log_start = start,
+                Output::AdvanceLogStart(start) => self.log_start = start,
             }
         }
-        let rewrites = self.coordinator.rewrite.is_some() || self.log_start > log_start;
-        if self.watched && rewrites {
-            let read = written(&self.replay(self.log_start).groups);
-            assert_eq!(read, written(&self.coordinator.groups));
+        let is_rewriting = self.coordinator.rewrite.is_some() || self.log_start > log_start;
+        if self.verify_rewrites && is_rewriting {
+            let replayed = persistent_state(&self.replay(self.log_start).groups);
+            assert_eq!(replayed, persistent_state(&self.coordinator.groups));
         }
     }
 
@@ -170,7 +173,7 @@ impl Bench {
         self.tickets += 1;
         let ticket = Ticket(self.tickets);
         let group = key(group);
-        self.turn(vec![Input::Request {
+        self.run(vec![Input::Request {
             ticket,
             group,
             request,
@@ -178,13 +181,14 @@ impl Bench {
         ticket
     }
 
-    pub(super) fn answer(&mut self, ticket: Ticket) -> Option<Result<Answer, Refusal>> {
-        self.answers.remove(&ticket)
+    pub(super) fn take_response(&mut self, ticket: Ticket) -> Option<Result<Response, Rejection>> {
+        self.responses.remove(&ticket)
     }
 
-    pub(super) fn ask(&mut self, group: &str, request: Request) -> Result<Answer, Refusal> {
+    pub(super) fn request(&mut self, group: &str, request: Request) -> Result<Response, Rejection> {
         let ticket = self.send(group, request);
-        self.answer(ticket).expect("all records are committed")
+        self.take_response(ticket)
+            .expect("all records are committed")
     }
 
     pub(super) fn change_topics(&mut self, topics: &[(&str, u32)]) {
@@ -193,14 +197,14 @@ impl Bench {
 
     pub(super) fn set_topology(&mut self, topology: Topology) {
         self.topology = Arc::new(topology);
-        self.turn(vec![Input::Topology(self.topology.clone())]);
+        self.run(vec![Input::Topology(self.topology.clone())]);
     }
 
-    pub(super) fn pass(&mut self, ms: u64) {
+    pub(super) fn advance(&mut self, ms: u64) {
         let now = &mut self.context.now;
         now.monotonic_ms += ms;
         now.wall_ms += ms as i64;
-        self.turn(vec![Input::Tick]);
+        self.run(vec![Input::Tick]);
     }
 
     /// Replays the log from `start`.
@@ -222,7 +226,7 @@ impl Bench {
         self.coordinator =
             Coordinator::new(self.config, replay, self.topology.clone(), &self.context);
         self.committed = Offset::ZERO;
-        self.turn(Vec::new());
+        self.run(Vec::new());
     }
 
     /// Drops the uncommitted tail of the log and starts a new coordinator.
@@ -230,7 +234,7 @@ impl Bench {
         let committed = self.committed;
         self.log
             .retain(|batch| batch.header().end_offset() <= committed);
-        self.held_up = false;
+        self.commits_paused = false;
         self.restart();
     }
 }
@@ -240,45 +244,47 @@ impl Bench {
 pub(super) struct Consumer {
     pub(super) group: &'static str,
     pub(super) caller: Caller,
-    pub(super) reads: Vec<PartitionKey>,
+    pub(super) assigned: Vec<PartitionKey>,
 }
 
 impl Consumer {
-    pub(super) fn join(bench: &mut Bench, group: &'static str, join: Join) -> Consumer {
+    pub(super) fn join(harness: &mut Harness, group: &'static str, join: Join) -> Consumer {
         let mut consumer = Consumer {
             group,
             caller: Caller {
                 member: join.member.clone(),
                 instance: join.instance.clone(),
-                joined: GroupEpoch(0),
+                join_epoch: GroupEpoch(0),
                 epoch: GroupEpoch(0),
             },
-            reads: Vec::new(),
+            assigned: Vec::new(),
         };
-        match bench.ask(group, Request::Join(Box::new(join))) {
-            Ok(Answer::Joined {
-                joined, assignment, ..
+        match harness.request(group, Request::Join(Box::new(join))) {
+            Ok(Response::Joined {
+                join_epoch: joined,
+                assignment,
+                ..
             }) => {
-                consumer.caller.joined = joined;
-                consumer.take_over(assignment);
+                consumer.caller.join_epoch = joined;
+                consumer.apply_assignment(assignment);
             }
             other => panic!("{other:?}"),
         }
         consumer
     }
 
-    fn take_over(&mut self, assignment: Assignment) {
+    fn apply_assignment(&mut self, assignment: Assignment) {
         self.caller.epoch = assignment.epoch;
-        self.reads = assignment.partitions;
+        self.assigned = assignment.partitions;
     }
 
     /// Sends a heartbeat and applies any new assignment. Returns whether there was one.
-    pub(super) fn beat(&mut self, bench: &mut Bench) -> bool {
-        match bench.ask(self.group, Request::Heartbeat(self.caller.clone())) {
-            Ok(Answer::Heartbeat(assignment)) => {
+    pub(super) fn heartbeat(&mut self, harness: &mut Harness) -> bool {
+        match harness.request(self.group, Request::Heartbeat(self.caller.clone())) {
+            Ok(Response::Heartbeat(assignment)) => {
                 let is_new = assignment.is_some();
                 if let Some(assignment) = assignment {
-                    self.take_over(assignment);
+                    self.apply_assignment(assignment);
                 }
                 is_new
             }
@@ -288,27 +294,29 @@ impl Consumer {
 
     pub(super) fn commit(
         &self,
-        bench: &mut Bench,
+        harness: &mut Harness,
         partition: PartitionKey,
-        at: u64,
-    ) -> Result<(), Refusal> {
+        position: u64,
+    ) -> Result<(), Rejection> {
         let request = Request::Commit {
-            by: Some(self.caller.clone()),
-            offsets: vec![(partition, offset(at))],
+            caller: Some(self.caller.clone()),
+            offsets: vec![(partition, offset(position))],
         };
-        match bench.ask(self.group, request)? {
-            Answer::Partitions(mut results) => results.pop().unwrap(),
+        match harness.request(self.group, request)? {
+            Response::Partitions(mut results) => results.pop().unwrap(),
             other => panic!("{other:?}"),
         }
     }
 }
 
 /// Sends heartbeats for all consumers until their assignments are stable.
-pub(super) fn settle(bench: &mut Bench, consumers: &mut [&mut Consumer]) {
+pub(super) fn settle(harness: &mut Harness, consumers: &mut [&mut Consumer]) {
     let mut quiet_rounds = 0;
     for _ in 0..200 {
-        let beats = consumers.iter_mut().map(|consumer| consumer.beat(bench));
-        let changed = beats.filter(|is_new| *is_new).count() > 0;
+        let heartbeats = consumers
+            .iter_mut()
+            .map(|consumer| consumer.heartbeat(harness));
+        let changed = heartbeats.filter(|is_new| *is_new).count() > 0;
         // A partition that the last member releases in one round reaches the first member in the
         // next.
         quiet_rounds = if changed { 0 } else { quiet_rounds + 1 };

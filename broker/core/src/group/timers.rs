@@ -10,7 +10,7 @@ use super::state::{Change, Group, Member};
 
 impl Coordinator {
     /// Fires all due timers. While the disk is full nothing can be written, so they stay due.
-    pub(super) fn look_after_due(&mut self) {
+    pub(super) fn fire_due_timers(&mut self) {
         if self.context.storage_full {
             return;
         }
@@ -18,7 +18,7 @@ impl Coordinator {
         while let Some((due_ms, key)) = self.timers.first().cloned()
             && due_ms <= now_ms
         {
-            self.look_after(&key);
+            self.on_timer(&key);
             self.arm(&key);
         }
     }
@@ -27,11 +27,11 @@ impl Coordinator {
     pub(super) fn arm(&mut self, key: &GroupKey) {
         self.disarm(key);
         let classic = self.classic.get(key);
-        let classic = classic.map(|group| group.due_ms(self.heard_from_ms));
+        let classic = classic.map(|group| group.next_deadline_ms(self.sessions_start_ms));
         let Some(due_ms) = self
             .groups
             .get(key)
-            .map(|group| classic.unwrap_or_else(|| self.due_ms(group)))
+            .map(|group| classic.unwrap_or_else(|| self.next_deadline_ms(group)))
         else {
             return;
         };
@@ -51,7 +51,7 @@ impl Coordinator {
     /// Deletes a group with its timer and classic state.
     pub(super) fn remove(&mut self, key: &GroupKey) {
         self.disarm(key);
-        self.classic.forget(key);
+        self.classic.remove(key);
         self.write(key, Change::GroupDeleted);
     }
 
@@ -62,23 +62,26 @@ impl Coordinator {
         }
         let keys: Vec<_> = self
             .groups
-            .behind(None)
+            .after(None)
             .map(|(key, _)| key.clone())
             .collect();
         for key in keys {
             let group = self.groups.get_mut(&key).expect("the key was just listed");
             for member in group.members.values_mut() {
-                let revoking = member.kept.revoking().next().is_some();
-                member.revoking_ms = revoking.then_some(self.heard_from_ms);
+                let revoking = member.membership.revoking().next().is_some();
+                member.revoking_since_ms = revoking.then_some(self.sessions_start_ms);
             }
             self.arm(&key);
         }
     }
 
     /// Returns a group's next deadline. After the timer has fired, it is in the future.
-    fn due_ms(&self, group: &Group) -> u64 {
+    fn next_deadline_ms(&self, group: &Group) -> u64 {
         let Some(since_ms) = group.empty_since_ms else {
-            let members = group.members.values().map(|member| self.gone_ms(member));
+            let members = group
+                .members
+                .values()
+                .map(|member| self.expires_at_ms(member));
             return members.min().unwrap_or_default();
         };
         let left_ms = self.retention_left_ms(since_ms);
@@ -88,27 +91,27 @@ impl Coordinator {
 
     /// Returns when a member expires unless it sends a heartbeat or releases its revoked
     /// partitions.
-    fn gone_ms(&self, member: &Member) -> u64 {
-        let silent_ms =
-            member.heard_ms.max(self.heard_from_ms) + u64::from(member.kept.session_timeout_ms);
-        match member.revoking_ms {
-            None => silent_ms,
+    fn expires_at_ms(&self, member: &Member) -> u64 {
+        let session_end_ms = member.last_heartbeat_ms.max(self.sessions_start_ms)
+            + u64::from(member.membership.session_timeout_ms);
+        match member.revoking_since_ms {
+            None => session_end_ms,
             Some(since_ms) => {
-                let timeout_ms = u64::from(member.kept.rebalance_timeout_ms);
-                silent_ms.min(since_ms.max(self.heard_from_ms) + timeout_ms)
+                let timeout_ms = u64::from(member.membership.rebalance_timeout_ms);
+                session_end_ms.min(since_ms.max(self.sessions_start_ms) + timeout_ms)
             }
         }
     }
 
     fn retention_left_ms(&self, since_ms: i64) -> u64 {
-        let kept_ms =
+        let elapsed_ms =
             u64::try_from(self.context.now.wall_ms.saturating_sub(since_ms)).unwrap_or_default();
-        self.config.offsets_retention_ms.saturating_sub(kept_ms)
+        self.config.offsets_retention_ms.saturating_sub(elapsed_ms)
     }
 
-    fn look_after(&mut self, key: &GroupKey) {
+    fn on_timer(&mut self, key: &GroupKey) {
         if self.classic.get(key).is_some() {
-            return self.look_after_classic(key);
+            return self.expire_classic(key);
         }
         let Some(group) = self.groups.get(key) else {
             return;
@@ -120,17 +123,17 @@ impl Coordinator {
             return;
         }
         let now_ms = self.context.now.monotonic_ms;
-        let gone = group
+        let expired = group
             .members
             .iter()
-            .filter(|(_, member)| self.gone_ms(member) <= now_ms);
-        let gone: Vec<MemberId> = gone.map(|(id, _)| id.clone()).collect();
+            .filter(|(_, member)| self.expires_at_ms(member) <= now_ms);
+        let expired: Vec<MemberId> = expired.map(|(id, _)| id.clone()).collect();
         let is_empty = group.members.is_empty();
-        if is_empty || !gone.is_empty() {
-            for id in gone {
+        if is_empty || !expired.is_empty() {
+            for id in expired {
                 self.write(key, Change::MemberRemoved(id));
             }
-            self.divide(key);
+            self.rebalance(key);
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::names::TopicName;
 
 /// A topic's id and partition count.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct TopicShape {
+pub struct TopicInfo {
     pub id: TopicId,
     pub partitions: u32,
 }
@@ -17,24 +17,24 @@ pub struct TopicShape {
 /// A snapshot of all topics that clients may read. Shared by all coordinators of a broker.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Topology {
-    topics: BTreeMap<TopicName, TopicShape>,
+    topics: BTreeMap<TopicName, TopicInfo>,
     names: BTreeMap<TopicId, TopicName>,
 }
 
 impl Topology {
     /// `topics` must exclude internal topics.
-    pub fn new(topics: impl IntoIterator<Item = (TopicName, TopicShape)>) -> Topology {
+    pub fn new(topics: impl IntoIterator<Item = (TopicName, TopicInfo)>) -> Topology {
         let topics: BTreeMap<_, _> = topics.into_iter().collect();
-        let by_id = |(name, shape): (&TopicName, &TopicShape)| (shape.id, name.clone());
+        let by_id = |(name, info): (&TopicName, &TopicInfo)| (info.id, name.clone());
         let names = topics.iter().map(by_id).collect();
         Topology { topics, names }
     }
 
-    pub fn topics(&self) -> impl Iterator<Item = (&TopicName, &TopicShape)> {
+    pub fn topics(&self) -> impl Iterator<Item = (&TopicName, &TopicInfo)> {
         self.topics.iter()
     }
 
-    pub fn topic(&self, name: &TopicName) -> Option<&TopicShape> {
+    pub fn topic(&self, name: &TopicName) -> Option<&TopicInfo> {
         self.topics.get(name)
     }
 

@@ -5,16 +5,16 @@ use std::ops::Range;
 use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 
-use super::in_sync::JudgedInSync;
-use super::parts::NamedProducer;
-use super::tier::JudgedHeads;
+use super::entities::NamedProducer;
+use super::in_sync::InSyncResults;
+use super::tier::TierHeadResults;
 use crate::ids::{BrokerEpoch, BrokerId, ProducerId, TopicId};
 
 /// The effect of an accepted command. Further details are in the image.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Applied {
     /// The command changed nothing.
-    Nothing,
+    NoChange,
     ClusterFormed,
     /// A broker registered, or was already registered.
     BrokerRegistered(Registered),
@@ -46,7 +46,7 @@ pub enum Applied {
     /// The new id and epoch of a named producer.
     NamedProducer(NamedProducer),
     /// The results of proposed tier heads.
-    TierHeads(JudgedHeads),
+    TierHeads(TierHeadResults),
     /// The cluster's feature level was raised.
     FeatureLevelRaised {
         level: u32,
@@ -60,17 +60,17 @@ pub enum Applied {
     /// The broker may lead and join ISRs again, and took over leaderless partitions.
     BrokerUnfenced,
     /// The broker's admin state changed.
-    DutyChanged,
+    AdminStateChanged,
     /// The broker was removed from the cluster.
     BrokerRetired,
     /// Partitions have new target replicas.
-    ReplicasMove,
+    ReplicasReassigned,
     /// The broker was elected leader despite possible data loss.
-    LeadsWithLoss,
+    UncleanLeaderElected,
     /// The results of proposed ISR changes.
-    InSync(JudgedInSync),
+    InSync(InSyncResults),
     /// Log ends were recorded. Partitions that now have all required reports got a leader.
-    LogEndsKnown,
+    LogEndsReported,
     /// Faulty replicas yielded leadership or ISR membership, went offline or recovered.
     ReplicasReported,
     /// The broker's impairment was set or cleared.
@@ -93,16 +93,16 @@ pub struct Registered {
     /// copy, and acknowledged writes may be missing.
     pub rolled_back: bool,
     /// The partitions that the broker leads under a new epoch. Empty while it is fenced.
-    pub led: Vec<(PartitionKey, LeaderEpoch)>,
+    pub led_partitions: Vec<(PartitionKey, LeaderEpoch)>,
 }
 
 impl Applied {
     /// Whether the image changed, which raises its revision.
-    pub(super) fn changes(&self) -> bool {
+    pub(super) fn changes_image(&self) -> bool {
         match self {
-            Applied::Nothing => false,
-            Applied::TierHeads(judged) => !judged.committed.is_empty(),
-            Applied::InSync(judged) => !judged.changed.is_empty(),
+            Applied::NoChange => false,
+            Applied::TierHeads(results) => !results.committed.is_empty(),
+            Applied::InSync(results) => !results.changed.is_empty(),
             _ => true,
         }
     }

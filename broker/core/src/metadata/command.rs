@@ -11,11 +11,11 @@ use crate::ids::{
 use crate::names::{ProducerName, TopicName};
 
 use super::election::ElectLeaders;
+use super::entities::{AdminState, TopicDefaults};
 use super::impairment::Impairment;
 use super::in_sync::ChangeInSync;
-use super::log_ends::TellLogEnds;
+use super::log_ends::ReportLogEnds;
 use super::moves::MoveReplicas;
-use super::parts::{Duty, TopicDefaults};
 use super::repair::ReportReplicas;
 use super::tier::CommitTierHeads;
 use super::topic_config::TopicConfig;
@@ -103,9 +103,9 @@ pub enum Command {
     /// command succeeds without effect.
     ChangeInSync(ChangeInSync),
     /// Starts or cancels the draining or removal of a broker. Idempotent.
-    SetDuty {
+    SetAdminState {
         broker: BrokerId,
-        duty: Duty,
+        admin_state: AdminState,
     },
     /// Retires a leaving broker that holds no replicas. Its id is never reused, and its data
     /// directory can never rejoin.
@@ -119,14 +119,14 @@ pub enum Command {
     /// Unclean election: makes a broker the leader of a leaderless partition. Records that it lacks
     /// are lost. From feature level 7 it may name the current leader, and the other replicas then
     /// truncate the records that it lacks.
-    LeadWithLoss {
+    ElectUncleanLeader {
         partition: PartitionKey,
         /// A current or target replica of the partition.
         broker: BrokerId,
     },
     /// Reports a broker's log ends for partitions that need them to elect a leader, see
     /// [`super::Partition::last_known`].
-    TellLogEnds(TellLogEnds),
+    ReportLogEnds(ReportLogEnds),
     /// A broker reports that it cannot take writes, or that it can again. While it is impaired, it leads only what no other
     /// replica can, and is in sync only where the ISR would be too small without it.
     SetImpairment {
@@ -194,17 +194,22 @@ impl Command {
                 defaults.config.feature_level().max(GROUPS_LEVEL)
             }
             Command::CreateGroupsTopic(_) => GROUPS_LEVEL,
-            Command::ChangeInSync(all) if all.changes.iter().any(|it| it.resigns_for.is_some()) => {
+            Command::ChangeInSync(command)
+                if command
+                    .changes
+                    .iter()
+                    .any(|it| it.resign_in_favor_of.is_some()) =>
+            {
                 SAFETY_LEVEL
             }
             Command::FenceBroker(_)
             | Command::UnfenceBroker(_)
             | Command::ChangeInSync(_)
-            | Command::SetDuty { .. }
+            | Command::SetAdminState { .. }
             | Command::RetireBroker { .. }
             | Command::MoveReplicas(_)
-            | Command::LeadWithLoss { .. }
-            | Command::TellLogEnds(_) => REPLICAS_LEVEL,
+            | Command::ElectUncleanLeader { .. }
+            | Command::ReportLogEnds(_) => REPLICAS_LEVEL,
             Command::SetRack { .. }
             | Command::TakeDisruptionToken { .. }
             | Command::ReturnDisruptionToken { .. } => OPERATOR_LEVEL,

@@ -4,7 +4,7 @@ use bytes::Bytes;
 
 use super::command::Command;
 use super::image::Image;
-use super::refused::Refused;
+use super::rejected::Rejected;
 use super::wire::{WireError, decode_command, encode_command};
 use crate::limits::COMMAND_BYTES_MAX;
 
@@ -19,16 +19,19 @@ impl EncodedCommand {
     /// Fails if the command is too long or cannot be decoded again, or if a broker is too old to
     /// read it. A command enters the log before the image validates it, and stops every broker that
     /// cannot read it.
-    pub fn of(command: &Command, image: &Image) -> Result<EncodedCommand, Refused> {
-        let asked = command.feature_level();
-        if !image.supports(asked) {
+    pub fn encode(command: &Command, image: &Image) -> Result<EncodedCommand, Rejected> {
+        let required = command.feature_level();
+        if !image.supports(required) {
             let known = image.feature_level_max();
-            return Err(Refused::FeatureLevelUnknown { asked, known });
+            return Err(Rejected::FeatureLevelUnknown {
+                requested: required,
+                known,
+            });
         }
-        let encoded = EncodedCommand::read(encode_command(command).into());
+        let encoded = EncodedCommand::from_bytes(encode_command(command).into());
         encoded.map_err(|error| {
-            let refused = image.clone().apply(command).err();
-            refused.unwrap_or_else(|| Refused::Invalid {
+            let rejected = image.clone().apply(command).err();
+            rejected.unwrap_or_else(|| Rejected::Invalid {
                 field: "command",
                 given: error.to_string(),
                 allowed: "send a smaller request".to_owned(),
@@ -41,7 +44,7 @@ impl EncodedCommand {
     }
 
     /// Validates and wraps bytes received from another broker.
-    pub fn read(bytes: Bytes) -> Result<EncodedCommand, WireError> {
+    pub fn from_bytes(bytes: Bytes) -> Result<EncodedCommand, WireError> {
         if bytes.len() > COMMAND_BYTES_MAX {
             let (len, max) = (bytes.len(), COMMAND_BYTES_MAX);
             return Err(WireError::Malformed(format!(

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::refused::Refused;
+use super::rejected::Rejected;
 
 /// The action of a failed sync.
 const SYNC: &str = "sync";
@@ -17,7 +17,7 @@ pub(super) const CREATE: &str = "create";
 pub enum MetadataError {
     /// The command was rejected and changed nothing.
     #[error(transparent)]
-    Refused(#[from] Refused),
+    Rejected(#[from] Rejected),
     /// An I/O error. Unless the disk is full, the backend accepts no more commands.
     #[error("{action} {}: {source}", path.display())]
     Io {
@@ -66,7 +66,7 @@ impl MetadataError {
 
     /// Whether the state on disk is unknown, so that nothing may be retried: a later sync could
     /// succeed even though the data is lost.
-    pub fn is_final(&self) -> bool {
+    pub fn is_fatal(&self) -> bool {
         match self {
             MetadataError::Io { action, source, .. } => match *action {
                 SYNC => true,

@@ -17,7 +17,7 @@ use headwater_log::{Disk, Journal, LogError};
 use self::file::{FORMAT_VERSION, FileError, decode, encode};
 use super::command::LostWrites;
 use super::error::{CREATE, MetadataError};
-use super::refused::Refused;
+use super::rejected::Rejected;
 use crate::ids::{BrokerId, ClusterId, IncarnationId, StorageId};
 use crate::limits::{
     BOOT_ID_BYTES_MAX, IDENTITY_BYTES_MAX, INCARNATIONS_MAX, POISON_REASON_BYTES_MAX,
@@ -36,14 +36,14 @@ const REMEDY: &str = "the owner of this data is unknown, so the broker does not 
 /// The state in which the data directory was found. Except for `created` and `clean`, every start
 /// reports it again until a registration is confirmed.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Opened {
+pub struct StartupState {
     /// The directory was empty.
     pub created: bool,
     /// The last shutdown was clean: everything was synced and closed.
     pub clean: bool,
     /// The host has rebooted since the last confirmed registration, or may have. Unsynced writes
     /// may be lost.
-    pub other_boot: bool,
+    pub rebooted: bool,
     /// The reason, if a sync failed in an earlier run.
     pub poisoned: Option<String>,
     /// The host crashed, and synced journal frames cannot be read.
@@ -52,19 +52,19 @@ pub struct Opened {
     pub last_wall_ms: Option<i64>,
 }
 
-impl Opened {
+impl StartupState {
     /// Returns the writes that the disk may have lost, as far as the directory itself shows.
     pub fn lost_writes(&self) -> LostWrites {
         match self {
-            Opened {
+            StartupState {
                 poisoned: Some(_), ..
             }
-            | Opened {
+            | StartupState {
                 journal_damaged: true,
                 ..
             } => LostWrites::Any,
-            Opened {
-                other_boot: true,
+            StartupState {
+                rebooted: true,
                 clean: false,
                 ..
             } => LostWrites::Unsynced,
@@ -80,7 +80,7 @@ pub struct Identity {
     state: State,
     /// The host's current boot id.
     boot_id: String,
-    opened: Opened,
+    startup_state: StartupState,
     /// A write or sync failed, so the state on disk is unknown.
     failed: bool,
 }
@@ -101,11 +101,11 @@ struct State {
 }
 
 impl Identity {
-    /// Reads the identity, or creates one with the id `fresh` if the directory is empty. `boot_id`
+    /// Reads the identity, or creates one with the id `new_storage_id` if the directory is empty. `boot_id`
     /// is the host's current boot id, or empty if it has none.
     pub fn open(
         disk: Arc<dyn Disk>,
-        fresh: StorageId,
+        new_storage_id: StorageId,
         boot_id: &str,
     ) -> Result<Identity, MetadataError> {
         let boot_id: String = boot_id.chars().take(BOOT_ID_BYTES_MAX / 4).collect();
@@ -115,7 +115,7 @@ impl Identity {
         disk.sync_dir(Path::new(""))
             .map_err(MetadataError::sync(Path::new("")))?;
         let Some(bytes) = read_bounded(disk.as_ref(), FILE, IDENTITY_BYTES_MAX)? else {
-            return Identity::create(disk, fresh, boot_id, poisoned);
+            return Identity::create(disk, new_storage_id, boot_id, poisoned);
         };
         let state = decode(&bytes).map_err(|error| match error {
             FileError::Newer { version } => MetadataError::Newer {
@@ -126,10 +126,10 @@ impl Identity {
             },
             FileError::Damaged { position, detail } => damaged(position as u64, detail),
         })?;
-        let opened = Opened {
+        let startup_state = StartupState {
             created: false,
             clean: state.clean,
-            other_boot: boot_id.is_empty() || state.boot_id != boot_id,
+            rebooted: boot_id.is_empty() || state.boot_id != boot_id,
             poisoned,
             journal_damaged: false,
             last_wall_ms: state.last_wall_ms,
@@ -138,7 +138,7 @@ impl Identity {
             disk,
             state,
             boot_id,
-            opened,
+            startup_state,
             failed: false,
         })
     }
@@ -167,10 +167,10 @@ impl Identity {
             last_wall_ms: None,
             clean: false,
         };
-        let opened = Opened {
+        let startup_state = StartupState {
             created: true,
             clean: false,
-            other_boot: false,
+            rebooted: false,
             poisoned,
             journal_damaged: false,
             last_wall_ms: None,
@@ -180,7 +180,7 @@ impl Identity {
             disk,
             state,
             boot_id,
-            opened,
+            startup_state,
             failed: false,
         })
     }
@@ -188,15 +188,15 @@ impl Identity {
     /// Checks the journal for lost frames after a host crash. Must run before the registration,
     /// which must precede the journal replay: afterwards nothing shows that logs have lost records.
     pub fn check_journal(&mut self) -> Result<(), LogError> {
-        if self.opened.lost_writes() == LostWrites::Unsynced {
-            self.opened.journal_damaged = Journal::has_lost_frames(&*self.disk)?;
+        if self.startup_state.lost_writes() == LostWrites::Unsynced {
+            self.startup_state.journal_damaged = Journal::has_lost_frames(&*self.disk)?;
         }
         Ok(())
     }
 
     /// Returns the state in which the directory was found.
-    pub fn opened(&self) -> &Opened {
-        &self.opened
+    pub fn startup_state(&self) -> &StartupState {
+        &self.startup_state
     }
 
     /// The cluster that the directory belongs to.
@@ -237,10 +237,10 @@ impl Identity {
 
     /// Durably binds the directory to a cluster, before `FormCluster` is proposed. Idempotent; a
     /// different cluster is rejected.
-    pub fn form(&mut self, cluster: ClusterId) -> Result<(), MetadataError> {
+    pub fn bind_cluster(&mut self, cluster: ClusterId) -> Result<(), MetadataError> {
         match self.state.cluster {
-            Some(present) if present == cluster => Ok(()),
-            Some(present) => Err(Refused::AlreadyFormed { cluster: present }.into()),
+            Some(current) if current == cluster => Ok(()),
+            Some(current) => Err(Rejected::AlreadyFormed { cluster: current }.into()),
             None => self.replace(State {
                 cluster: Some(cluster),
                 ..self.state.clone()
@@ -251,7 +251,7 @@ impl Identity {
     /// Durably records the broker id assigned by a multi-broker cluster. Must run after the
     /// quorum's files are created and before the broker sends any Raft message, because a voter
     /// must be able to restart without requesting its id.
-    pub fn joined(&mut self, broker: BrokerId) -> Result<(), MetadataError> {
+    pub fn record_broker_id(&mut self, broker: BrokerId) -> Result<(), MetadataError> {
         self.replace(State {
             broker: Some(broker),
             ..self.state.clone()
@@ -288,8 +288,8 @@ impl Identity {
     ///
     /// # Errors
     /// As [`Identity::begin_incarnation`].
-    pub fn registered(&mut self, incarnation: IncarnationId) -> Result<(), MetadataError> {
-        let before = self.begun_before(incarnation);
+    pub fn prune_incarnations(&mut self, incarnation: IncarnationId) -> Result<(), MetadataError> {
+        let before = self.incarnations_before(incarnation);
         // After a successful start there is only one earlier incarnation, and the confirmation
         // drops it.
         if before <= 1 {
@@ -301,9 +301,9 @@ impl Identity {
     }
 
     /// Returns the number of recorded incarnations before this one.
-    fn begun_before(&self, incarnation: IncarnationId) -> usize {
-        let mut begun = self.state.incarnations.iter();
-        let before = begun.position(|id| *id == incarnation);
+    fn incarnations_before(&self, incarnation: IncarnationId) -> usize {
+        let mut recorded = self.state.incarnations.iter();
+        let before = recorded.position(|id| *id == incarnation);
         before.expect("only recorded incarnations are confirmed")
     }
 
@@ -324,12 +324,14 @@ impl Identity {
             return Err(damaged(0, detail));
         }
         let mut state = self.state.clone();
-        state.incarnations.drain(..self.begun_before(incarnation));
+        state
+            .incarnations
+            .drain(..self.incarnations_before(incarnation));
         state.broker = Some(broker);
         state.boot_id = self.boot_id.clone();
         self.replace(state)?;
         let removed = remove_poison(self.disk.as_ref());
-        self.note(removed)
+        self.track_failure(removed)
     }
 
     /// Marks a clean shutdown. Call it last, after all logs are synced and closed.
@@ -364,14 +366,14 @@ impl Identity {
             return Err(MetadataError::Failed);
         }
         let written = write(self.disk.as_ref(), &state);
-        self.note(written)?;
+        self.track_failure(written)?;
         self.state = state;
         Ok(())
     }
 
     /// Blocks all further writes if `result` is a fatal error.
-    fn note(&mut self, result: Result<(), MetadataError>) -> Result<(), MetadataError> {
-        self.failed |= result.as_ref().is_err_and(MetadataError::is_final);
+    fn track_failure(&mut self, result: Result<(), MetadataError>) -> Result<(), MetadataError> {
+        self.failed |= result.as_ref().is_err_and(MetadataError::is_fatal);
         result
     }
 }

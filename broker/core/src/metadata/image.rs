@@ -1,9 +1,9 @@
 //! The metadata image: the cluster's complete metadata, and how commands change it.
 
+mod admin_state;
 mod assignments;
 mod brokers;
 mod disruption;
-mod duty;
 mod elections;
 mod groups;
 mod in_sync;
@@ -31,10 +31,10 @@ use headwater_record::LeaderEpoch;
 
 use super::applied::Applied;
 use super::command::{Command, FEATURE_LEVEL, FormCluster, KAFKA_LEVEL};
-use super::parts::{
-    Broker, Cluster, DisruptionToken, NamedProducer, Partition, Tombstone, Topic, TopicDefaults,
+use super::entities::{
+    Broker, Cluster, DeletedTopic, DisruptionToken, NamedProducer, Partition, Topic, TopicDefaults,
 };
-use super::refused::Refused;
+use super::rejected::Rejected;
 use super::tier::RestoredFrom;
 use super::topic_config::EffectiveConfig;
 use crate::ids::{BrokerId, PartitionIdx, ProducerId, Revision, StorageId, TopicId};
@@ -57,7 +57,7 @@ pub struct Image {
     pub(super) topic_defaults: Option<TopicDefaults>,
     /// Index of `topics` by id.
     pub(super) names: BTreeMap<TopicId, TopicName>,
-    pub(super) tombstones: BTreeMap<TopicId, Tombstone>,
+    pub(super) deleted_topics: BTreeMap<TopicId, DeletedTopic>,
     pub(super) named_producers: Arc<BTreeMap<ProducerName, NamedProducer>>,
     pub(super) next_broker: BrokerId,
     pub(super) next_producer: ProducerId,
@@ -80,7 +80,7 @@ impl Default for Image {
             groups_topic: None,
             topic_defaults: None,
             names: BTreeMap::new(),
-            tombstones: BTreeMap::new(),
+            deleted_topics: BTreeMap::new(),
             named_producers: Arc::default(),
             next_broker: BrokerId(1),
             next_producer: ProducerId(1),
@@ -94,9 +94,9 @@ impl Default for Image {
 impl Image {
     /// Validates a command and applies it. The revision increases by one if anything changed. A
     /// rejected command changes nothing.
-    pub fn apply(&mut self, command: &Command) -> Result<Applied, Refused> {
+    pub fn apply(&mut self, command: &Command) -> Result<Applied, Rejected> {
         if self.cluster.is_none() && !matches!(command, Command::FormCluster(_)) {
-            return Err(Refused::NotFormed);
+            return Err(Rejected::NotFormed);
         }
         self.check_feature_level(command)?;
         let applied = match command {
@@ -124,7 +124,7 @@ impl Image {
             Command::FenceBroker(broker) => self.fence_broker(*broker)?,
             Command::UnfenceBroker(broker) => self.unfence_broker(*broker)?,
             Command::ChangeInSync(change) => Applied::InSync(self.change_in_sync(change)?),
-            Command::TellLogEnds(told) => self.take_log_ends(told)?,
+            Command::ReportLogEnds(report) => self.report_log_ends(report)?,
             Command::ReportReplicas(report) => self.report_replicas(report)?,
             Command::SetImpairment { broker, impairment } => {
                 self.set_impairment(*broker, *impairment)?
@@ -133,18 +133,21 @@ impl Image {
             Command::MoveReplicas(moves) => self.move_replicas(moves)?,
             Command::ReassignPartitions(moves) => self.reassign_partitions(moves)?,
             Command::ElectLeaders(elect) => self.elect_leaders(elect)?,
-            Command::LeadWithLoss { partition, broker } => {
-                self.lead_with_loss(*partition, *broker)?
+            Command::ElectUncleanLeader { partition, broker } => {
+                self.elect_unclean_leader(*partition, *broker)?
             }
             Command::RetireBroker { broker } => self.retire_broker(*broker)?,
-            Command::SetDuty { broker, duty } => self.set_duty(*broker, *duty)?,
+            Command::SetAdminState {
+                broker,
+                admin_state,
+            } => self.set_admin_state(*broker, *admin_state)?,
             Command::SetRack { broker, rack } => self.set_rack(*broker, rack)?,
             Command::TakeDisruptionToken { broker, time_ms } => {
                 self.take_disruption_token(*broker, *time_ms)?
             }
             Command::ReturnDisruptionToken { broker } => self.return_disruption_token(*broker),
         };
-        if applied.changes() {
+        if applied.changes_image() {
             self.revision = self.next_revision();
         }
         Ok(applied)
@@ -259,32 +262,38 @@ impl Image {
 
     /// Returns a topic's effective settings. `broker_defaults` apply where the cluster has no
     /// defaults.
-    pub fn effective(&self, topic: &Topic, own: &EffectiveConfig) -> EffectiveConfig {
+    pub fn effective_config(
+        &self,
+        topic: &Topic,
+        broker_defaults: &EffectiveConfig,
+    ) -> EffectiveConfig {
         EffectiveConfig {
             min_in_sync_replicas: topic.min_in_sync(),
-            ..topic.config.effective(&self.default_config(own))
+            ..topic
+                .config
+                .effective(&self.default_config(broker_defaults))
         }
     }
 
     /// Returns the settings of a topic without overrides: the cluster's defaults, or else
     /// `broker_defaults`.
-    pub fn default_config(&self, own: &EffectiveConfig) -> EffectiveConfig {
+    pub fn default_config(&self, broker_defaults: &EffectiveConfig) -> EffectiveConfig {
         match &self.topic_defaults {
-            Some(defaults) => defaults.config.effective(own),
-            None => own.clone(),
+            Some(defaults) => defaults.config.effective(broker_defaults),
+            None => broker_defaults.clone(),
         }
     }
 
     /// Returns the deleted topics whose replicas or objects may still exist, in id order.
-    pub fn tombstones(&self) -> impl Iterator<Item = (TopicId, &Tombstone)> {
-        self.tombstones
+    pub fn deleted_topics(&self) -> impl Iterator<Item = (TopicId, &DeletedTopic)> {
+        self.deleted_topics
             .iter()
-            .map(|(id, tombstone)| (*id, tombstone))
+            .map(|(id, deleted)| (*id, deleted))
     }
 
     /// Returns an image with only the cluster and one user topic, as stored in the bucket for each
     /// topic. It has no brokers, so its partitions have no replicas.
-    pub fn with_topic_alone(&self, id: TopicId) -> Image {
+    pub fn with_single_topic(&self, id: TopicId) -> Image {
         let mut image = Image {
             revision: self.revision,
             feature_level: self.feature_level,
@@ -296,7 +305,7 @@ impl Image {
         };
         let topic = self.names.get(&id).and_then(|name| self.topic(name));
         if let Some(topic) = topic {
-            image.take_topic(topic);
+            image.import_topic(topic);
         }
         image
     }
@@ -325,31 +334,37 @@ impl Image {
         Arc::make_mut(topic).partitions.get_mut(key.index as usize)
     }
 
-    fn check_feature_level(&self, command: &Command) -> Result<(), Refused> {
-        let (needed, present) = (command.feature_level(), self.feature_level);
+    fn check_feature_level(&self, command: &Command) -> Result<(), Rejected> {
+        let (required, current) = (command.feature_level(), self.feature_level);
         match command {
             // Raising the level does not require the new level.
             Command::RaiseFeatureLevel { .. } => Ok(()),
-            _ if needed > present => Err(Refused::FeatureLevel { needed, present }),
+            _ if required > current => Err(Rejected::FeatureLevel {
+                needed: required,
+                current,
+            }),
             _ => Ok(()),
         }
     }
 
     /// The level never decreases, because state accepted at a level stays in the image.
-    fn raise_feature_level(&mut self, level: u32) -> Result<Applied, Refused> {
+    fn raise_feature_level(&mut self, level: u32) -> Result<Applied, Rejected> {
         if level <= self.feature_level {
-            return Ok(Applied::Nothing);
+            return Ok(Applied::NoChange);
         }
-        let known = self.feature_level_max();
-        if level > known {
-            let asked = level;
-            return Err(Refused::FeatureLevelUnknown { asked, known });
+        let supported_max = self.feature_level_max();
+        if level > supported_max {
+            let requested = level;
+            return Err(Rejected::FeatureLevelUnknown {
+                requested,
+                known: supported_max,
+            });
         }
         self.feature_level = level;
         Ok(Applied::FeatureLevelRaised { level })
     }
 
-    fn form_cluster(&mut self, form: &FormCluster) -> Result<Applied, Refused> {
+    fn form_cluster(&mut self, form: &FormCluster) -> Result<Applied, Rejected> {
         let FormCluster {
             cluster: id,
             first_storage,
@@ -360,9 +375,9 @@ impl Image {
                 self.cluster = Some(formed);
                 Ok(Applied::ClusterFormed)
             }
-            Some(present) if present == formed => Ok(Applied::Nothing),
-            Some(present) => Err(Refused::AlreadyFormed {
-                cluster: present.id,
+            Some(current) if current == formed => Ok(Applied::NoChange),
+            Some(current) => Err(Rejected::AlreadyFormed {
+                cluster: current.id,
             }),
         }
     }

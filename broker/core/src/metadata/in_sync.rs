@@ -28,24 +28,24 @@ pub struct InSyncChange {
     /// If set, the leader resigns instead, because it lacks records that this follower holds. It
     /// leaves the ISR and does not stay eligible. The follower leads unless another replica is in
     /// sync or eligible.
-    pub resigns_for: Option<Peer>,
+    pub resign_in_favor_of: Option<Peer>,
 }
 
 /// The results of one command's ISR changes.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct JudgedInSync {
+pub struct InSyncResults {
     /// Partitions whose change was applied, in command order.
     pub changed: Vec<PartitionKey>,
     /// Partitions whose change was rejected, with the reason.
-    pub refused: Vec<(PartitionKey, InSyncRefused)>,
+    pub rejected: Vec<(PartitionKey, InSyncRejected)>,
 }
 
 /// The reason an ISR change was rejected. It does not affect the command's other changes.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum InSyncRefused {
+pub enum InSyncRejected {
     /// The partition does not exist.
     #[error("the topic is gone")]
-    TopicGone,
+    TopicDeleted,
     /// The broker is not the partition's leader.
     #[error("the broker does not lead the partition")]
     NotLeader,

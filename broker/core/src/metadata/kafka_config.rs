@@ -92,7 +92,7 @@ impl KafkaValues {
     }
 
     /// Drops the Kafka values of native settings that were set by their own names.
-    pub(super) fn forget(&mut self, names: &[&str]) {
+    pub(super) fn remove_for_settings(&mut self, names: &[&str]) {
         let named = TOPIC_SETTINGS.iter().filter(|it| names.contains(&it.name));
         for name in named.filter_map(|setting| setting.kafka) {
             self.0.remove(name);
@@ -110,7 +110,7 @@ impl KafkaValues {
     }
 
     /// The maximum age of a produced record's timestamp, in milliseconds.
-    pub fn timestamp_behind_ms_max(&self) -> Option<u64> {
+    pub fn timestamp_age_ms_max(&self) -> Option<u64> {
         self.limit("message.timestamp.before.max.ms")
     }
 
@@ -143,8 +143,8 @@ impl KafkaValues {
 impl TopicConfig {
     /// The value of a key as Kafka prints it, if this configuration sets it.
     pub fn kafka_value(&self, key: &KafkaKey) -> Option<String> {
-        let kept = self.kafka.0.get(key.name).map(ToString::to_string);
-        kept.or_else(|| {
+        let stored = self.kafka.0.get(key.name).map(ToString::to_string);
+        stored.or_else(|| {
             let setting = key.setting()?;
             Some(print(setting, self.get(setting)?))
         })
@@ -168,8 +168,8 @@ impl TopicConfig {
             rejected(format!("is {quoted:?}; give {}", key.syntax.allowed()))
         })?;
         let mut unsupported = UNSUPPORTED.iter();
-        if let Some((.., why)) = unsupported.find(|it| (it.0, it.1) == (name, &value)) {
-            return Err(rejected(format!("cannot be {value}: {why}")));
+        if let Some((.., reason)) = unsupported.find(|it| (it.0, it.1) == (name, &value)) {
+            return Err(rejected(format!("cannot be {value}: {reason}")));
         }
         let mut is_exact = false;
         if let Some(setting) = key.setting() {
@@ -199,8 +199,8 @@ impl TopicConfig {
     /// # Errors
     /// If the key is not a list, or the result is invalid.
     pub fn append_kafka(&mut self, name: &str, items: &str) -> Result<(), KafkaConfigError> {
-        let present = self.kafka_list(name)?;
-        let mut list: Vec<&str> = present.split(',').filter(|it| !it.is_empty()).collect();
+        let current = self.kafka_list(name)?;
+        let mut list: Vec<&str> = current.split(',').filter(|it| !it.is_empty()).collect();
         let mut seen: BTreeSet<&str> = list.iter().copied().collect();
         list.extend(split(items).filter(|item| seen.insert(item)));
         self.set_kafka(name, &list.join(","))
@@ -211,17 +211,17 @@ impl TopicConfig {
     /// # Errors
     /// If the key is not a list.
     pub fn subtract_kafka(&mut self, name: &str, items: &str) -> Result<(), KafkaConfigError> {
-        let present = self.kafka_list(name)?;
+        let current = self.kafka_list(name)?;
         let mut removals: BTreeMap<&str, usize> = BTreeMap::new();
         split(items).for_each(|item| *removals.entry(item).or_default() += 1);
-        let stays = |item: &&str| match removals.get_mut(*item) {
+        let keep = |item: &&str| match removals.get_mut(*item) {
             Some(count @ 1..) => {
                 *count -= 1;
                 false
             }
             _ => !item.is_empty(),
         };
-        let list: Vec<&str> = present.split(',').filter(stays).collect();
+        let list: Vec<&str> = current.split(',').filter(keep).collect();
         self.set_kafka(name, &list.join(","))
     }
 
@@ -239,8 +239,8 @@ impl TopicConfig {
     pub fn check_kafka(&self) -> Result<(), KafkaConfigError> {
         let (min, max) = ("min.compaction.lag.ms", "max.compaction.lag.ms");
         match (self.kafka.number(min), self.kafka.number(max)) {
-            (Some(least), Some(most)) if least > most => {
-                let problem = format!("is {least}; give at most {max}, which is {most}");
+            (Some(min_lag), Some(max_lag)) if min_lag > max_lag => {
+                let problem = format!("is {min_lag}; give at most {max}, which is {max_lag}");
                 Err(KafkaConfigError::new(min, problem))
             }
             _ => Ok(()),
@@ -271,7 +271,7 @@ fn split(items: &str) -> impl Iterator<Item = &str> {
 
 /// Returns the native number for a normalized value. Retention is never shortened.
 fn clamp(setting: &Setting, value: &str) -> i64 {
-    let (least, most, _) = allowed(setting, u32::MAX);
+    let (min, max, _) = allowed(setting, u32::MAX);
     match (setting.form, value.parse::<u64>()) {
         (Form::Switch, _) => i64::from(value == "true"),
         (Form::Choice(_), _) => match (value.contains("compact"), value.contains("delete")) {
@@ -280,8 +280,8 @@ fn clamp(setting: &Setting, value: &str) -> i64 {
             // An empty list keeps everything too.
             (_, false) => CleanupPolicy::Compact.number(),
         },
-        (Form::TimeOrForever(..), Ok(ms)) if ms > most => -1,
-        (_, Ok(number)) => number.clamp(least, most).number(),
+        (Form::TimeOrForever(..), Ok(ms)) if ms > max => -1,
+        (_, Ok(number)) => number.clamp(min, max).number(),
         (_, Err(_)) => -1,
     }
 }

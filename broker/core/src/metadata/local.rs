@@ -8,13 +8,13 @@ use std::sync::Arc;
 
 use headwater_log::Disk;
 
-use super::answered::Answered;
 use super::applied::Applied;
 use super::command::Command;
 use super::error::MetadataError;
 use super::image::Image;
 use super::log::{Contents, Entry, EntryLog, Format, MetadataReport, newer, unreadable};
-use super::refused::Refused;
+use super::rejected::Rejected;
+use super::typed_command::TypedCommand;
 use super::wire::{WireError, decode_command, decode_image, encode_command, encode_image};
 
 /// The metadata backend of a standalone broker. Owned by one thread.
@@ -55,7 +55,7 @@ impl LocalBackend {
     fn create(disk: Arc<dyn Disk>, image: Image) -> Result<LocalBackend, MetadataError> {
         let log = EntryLog::create(
             disk,
-            Format::Alone,
+            Format::Standalone,
             image.revision().0,
             &encode_image(&image),
         )?;
@@ -81,10 +81,10 @@ impl LocalBackend {
     }
 
     /// Proposes one command. When this returns `Ok` it is durable.
-    pub fn propose<C: Answered>(&mut self, command: C) -> Result<C::Answer, MetadataError> {
-        let mut judged = self.propose_all(&[command.into()])?;
-        let applied = judged.pop().expect("one result per command")?;
-        Ok(C::answer(applied))
+    pub fn propose<C: TypedCommand>(&mut self, command: C) -> Result<C::Response, MetadataError> {
+        let mut results = self.propose_all(&[command.into()])?;
+        let applied = results.pop().expect("one result per command")?;
+        Ok(C::response(applied))
     }
 
     /// Proposes commands in order, validating each separately, with one sync for all. On `Ok`, the
@@ -93,13 +93,13 @@ impl LocalBackend {
     pub fn propose_all(
         &mut self,
         commands: &[Command],
-    ) -> Result<Vec<Result<Applied, Refused>>, MetadataError> {
+    ) -> Result<Vec<Result<Applied, Rejected>>, MetadataError> {
         if self.log.has_failed() {
             return Err(MetadataError::Failed);
         }
         let mut image = Image::clone(&self.image);
         let mut entries = Vec::new();
-        let answers = commands
+        let responses = commands
             .iter()
             .map(|command| {
                 let before = image.revision();
@@ -114,7 +114,7 @@ impl LocalBackend {
         if !entries.is_empty() {
             self.log.append(&entries)?;
             self.image = Arc::new(image);
-            if self.log.is_long() {
+            if self.log.needs_compaction() {
                 let snapshot = encode_image(&self.image);
                 // These commands are durable. The next call reports the failure.
                 if let Err(error) = self.log.compact(self.image.revision().0, &snapshot, &[]) {
@@ -122,7 +122,7 @@ impl LocalBackend {
                 }
             }
         }
-        Ok(answers)
+        Ok(responses)
     }
 }
 
@@ -136,19 +136,21 @@ impl fmt::Debug for LocalBackend {
 
 /// Replays a log into an image.
 fn replay(log: &Contents<'_>) -> Result<Image, MetadataError> {
-    if log.format != Format::Alone {
+    if log.format != Format::Standalone {
         return Err(unreadable("it is the log of several brokers"));
     }
     let first = &log.snapshot;
-    let mut image = decode_image(first.frame.message).map_err(|error| unread(first, error))?;
+    let mut image =
+        decode_image(first.frame.message).map_err(|error| decode_error(first, error))?;
     if image.revision().0 != first.frame.number {
         return Err(first.damaged("the image has another revision than its frame"));
     }
     for entry in &log.entries {
-        let command = decode_command(entry.frame.message).map_err(|error| unread(entry, error))?;
+        let command =
+            decode_command(entry.frame.message).map_err(|error| decode_error(entry, error))?;
         image
             .apply(&command)
-            .map_err(|refused| entry.damaged(&refused.to_string()))?;
+            .map_err(|rejected| entry.damaged(&rejected.to_string()))?;
         if image.revision().0 != entry.frame.number {
             return Err(entry.damaged("a command that changes nothing was recorded"));
         }
@@ -156,7 +158,7 @@ fn replay(log: &Contents<'_>) -> Result<Image, MetadataError> {
     Ok(image)
 }
 
-fn unread(entry: &Entry<'_>, error: WireError) -> MetadataError {
+fn decode_error(entry: &Entry<'_>, error: WireError) -> MetadataError {
     match error {
         WireError::Newer { what, found, known } => newer(what, found, known),
         WireError::Malformed(detail) => entry.damaged(&detail),

@@ -23,9 +23,10 @@ pub(super) use self::read::LOG;
 #[cfg(test)]
 pub(super) use self::read::REMEDY;
 pub(crate) use self::read::{Contents, Entry, damaged, newer, unreadable};
-use self::read::{Marked, read};
+use self::read::{SyncedPrefix, read};
 use crate::limits::{
-    COMMAND_BYTES_MAX, METADATA_LOG_BYTES_COMPACT, METADATA_LOG_BYTES_MAX, QUORUM_ENTRY_BYTES_MORE,
+    COMMAND_BYTES_MAX, METADATA_LOG_BYTES_COMPACT, METADATA_LOG_BYTES_MAX,
+    QUORUM_ENTRY_OVERHEAD_BYTES,
 };
 use crate::metadata::error::{MetadataError, is_full};
 
@@ -43,9 +44,9 @@ pub struct MetadataReport {
     /// Number of commands replayed on top of the snapshot.
     pub replayed: u64,
     /// Bytes truncated above the sync mark: an incomplete write that was never acknowledged.
-    pub cut_bytes: u64,
+    pub truncated_bytes: u64,
     /// The truncated bytes that were not zero.
-    pub cut_nonzero_bytes: u64,
+    pub truncated_nonzero_bytes: u64,
     /// One of the mark's two slots was unreadable, and the other was used.
     pub mark_slot_lost: bool,
 }
@@ -53,12 +54,12 @@ pub struct MetadataReport {
 impl Format {
     /// Returns the format of the metadata on `disk`, or `None` if it is missing or unreadable.
     /// Opening the log reports the details.
-    pub fn of_disk(disk: &dyn Disk) -> Option<Format> {
+    pub fn detect(disk: &dyn Disk) -> Option<Format> {
         let file = disk.open(Path::new(LOG), false).ok()?;
         let mut header = [0; FILE_HEADER_BYTES];
         file.read_at(&mut header, 0).ok()?;
         let (version, _) = read_header(&header).ok()?;
-        Format::of(version)
+        Format::from_version(version)
     }
 }
 
@@ -142,7 +143,7 @@ impl EntryLog {
         disk.sync_dir(dir).map_err(MetadataError::io("sync", dir))?;
         let new = new_log(format, 1, number, snapshot);
         let (file, end) = write_new(disk.as_ref(), &new)?;
-        put_in_place(disk.as_ref(), file.as_ref())?;
+        install_new(disk.as_ref(), file.as_ref())?;
         mark.write_both(1, end)?;
         Ok(EntryLog {
             format,
@@ -177,15 +178,15 @@ impl EntryLog {
         // Make an earlier process's unsynced writes durable before relying on them.
         file.sync().map_err(MetadataError::io("sync", path))?;
         let bytes = read_all(file.as_ref(), path)?;
-        let marked = Marked {
+        let marked = SyncedPrefix {
             generation: mark.mark().generation,
             end: mark.mark().end,
         };
         let contents = read(&bytes, &marked)?;
         let replayed = replay(&contents)?;
         let (generation, end) = (contents.generation, contents.end as u64);
-        let cut = bytes.get(contents.end..).unwrap_or_default();
-        if !cut.is_empty() {
+        let tail = bytes.get(contents.end..).unwrap_or_default();
+        if !tail.is_empty() {
             file.truncate(end)
                 .map_err(MetadataError::io("truncate", path))?;
             file.sync().map_err(MetadataError::io("sync", path))?;
@@ -210,8 +211,8 @@ impl EntryLog {
             report: MetadataReport {
                 created: false,
                 replayed: contents.entries.len() as u64,
-                cut_bytes: cut.len() as u64,
-                cut_nonzero_bytes: cut.iter().filter(|byte| **byte != 0).count() as u64,
+                truncated_bytes: tail.len() as u64,
+                truncated_nonzero_bytes: tail.iter().filter(|byte| **byte != 0).count() as u64,
                 mark_slot_lost: slot_lost,
             },
         };
@@ -245,8 +246,8 @@ impl EntryLog {
         let path = Path::new(LOG);
         if let Err(error) = self.file.write_at(&[&frames], start) {
             // The write may be partial. If the disk is merely full, it can be rolled back.
-            let taken_back = || self.file.truncate(start).and_then(|()| self.file.sync());
-            self.failed = !is_full(&error) || taken_back().is_err();
+            let roll_back = || self.file.truncate(start).and_then(|()| self.file.sync());
+            self.failed = !is_full(&error) || roll_back().is_err();
             return Err(MetadataError::io("write", path)(error));
         }
         // Never retry: a later sync could succeed even though the data is lost.
@@ -259,23 +260,23 @@ impl EntryLog {
         Ok(())
     }
 
-    /// Durably removes all entries except the first `kept`. The mark moves back first, because
+    /// Durably removes all entries except the first `len`. The mark moves back first, because
     /// nothing below it may be missing.
-    pub(crate) fn truncate(&mut self, kept: usize) -> Result<(), MetadataError> {
+    pub(crate) fn truncate(&mut self, len: usize) -> Result<(), MetadataError> {
         self.check_usable()?;
-        self.ends.truncate(kept);
+        self.ends.truncate(len);
         let (path, end) = (Path::new(LOG), self.end());
         self.failed = true;
         self.mark.write(self.generation, end)?;
-        let cut = self.file.truncate(end);
-        cut.map_err(MetadataError::io("truncate", path))?;
+        let truncated = self.file.truncate(end);
+        truncated.map_err(MetadataError::io("truncate", path))?;
         self.file.sync().map_err(MetadataError::io("sync", path))?;
         self.failed = false;
         Ok(())
     }
 
     /// Whether the entries are large enough to be replaced by a snapshot.
-    pub(crate) fn is_long(&self) -> bool {
+    pub(crate) fn needs_compaction(&self) -> bool {
         self.end() - self.snapshot_end > self.compact_bytes
     }
 
@@ -317,7 +318,7 @@ impl EntryLog {
         let (file, end) = write_new(self.disk.as_ref(), &new)?;
         // Once the rename starts, the old file must not be written again.
         self.failed = true;
-        put_in_place(self.disk.as_ref(), file.as_ref())?;
+        install_new(self.disk.as_ref(), file.as_ref())?;
         self.file = file;
         self.format = format;
         self.generation += 1;
@@ -335,7 +336,7 @@ impl EntryLog {
 fn push_entries(bytes: &mut Vec<u8>, start: u64, entries: &[(u64, Vec<u8>)]) -> Vec<u64> {
     let push = |(number, message): &(u64, Vec<u8>)| {
         assert!(
-            message.len() <= COMMAND_BYTES_MAX + QUORUM_ENTRY_BYTES_MORE,
+            message.len() <= COMMAND_BYTES_MAX + QUORUM_ENTRY_OVERHEAD_BYTES,
             "accepted commands are bounded in size"
         );
         push_frame(bytes, *number, message);
@@ -370,7 +371,7 @@ fn write_new(disk: &dyn Disk, bytes: &[u8]) -> Result<(Arc<dyn DiskFile>, u64), 
 }
 
 /// Syncs the new log and durably renames it over the old one.
-fn put_in_place(disk: &dyn Disk, file: &dyn DiskFile) -> Result<(), MetadataError> {
+fn install_new(disk: &dyn Disk, file: &dyn DiskFile) -> Result<(), MetadataError> {
     let (new, path, dir) = (Path::new(LOG_NEW), Path::new(LOG), Path::new(DIR));
     file.sync().map_err(MetadataError::io("sync", new))?;
     disk.rename(new, path)

@@ -2,12 +2,12 @@
 
 use headwater_log::PartitionKey;
 
-use super::parts::LogEnd;
+use super::entities::LogEnd;
 use crate::ids::Peer;
 
-/// See [`super::Command::TellLogEnds`].
+/// See [`super::Command::ReportLogEnds`].
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct TellLogEnds {
+pub struct ReportLogEnds {
     /// The reporting broker.
     pub broker: Peer,
     /// At most [`crate::limits::LOG_ENDS_PER_COMMAND_MAX`]. Ends that no partition is waiting for

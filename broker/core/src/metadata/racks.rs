@@ -11,7 +11,7 @@ pub(crate) struct Racks(pub(crate) BTreeMap<BrokerId, String>);
 
 impl Racks {
     /// Returns how many of `others` are in the same rack as `broker`.
-    pub(crate) fn crowd(&self, broker: BrokerId, others: &[BrokerId]) -> usize {
+    pub(crate) fn replicas_in_rack(&self, broker: BrokerId, others: &[BrokerId]) -> usize {
         let Some(rack) = self.0.get(&broker) else {
             return 0;
         };
@@ -40,11 +40,12 @@ impl Racks {
     /// replica counts. Prefers the rack with the fewest of `others`, then the least loaded broker.
     pub(crate) fn best_host(
         &self,
-        held: &BTreeMap<BrokerId, usize>,
+        load: &BTreeMap<BrokerId, usize>,
         others: &[BrokerId],
     ) -> Option<BrokerId> {
-        let free = held.iter().filter(|(id, _)| !others.contains(id));
-        let best = free.min_by_key(|(id, held)| (self.crowd(**id, others), **held, **id));
+        let free = load.iter().filter(|(id, _)| !others.contains(id));
+        let best =
+            free.min_by_key(|(id, load)| (self.replicas_in_rack(**id, others), **load, **id));
         best.map(|(id, _)| *id)
     }
 }

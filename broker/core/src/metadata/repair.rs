@@ -17,7 +17,7 @@ pub struct ReportReplicas {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Condition {
     /// No fault is known.
-    Sound,
+    Healthy,
     /// Some synced records cannot be read.
     Damaged,
     /// The log could not be opened. Its files are never discarded, because the cause may be harmless.
@@ -28,7 +28,7 @@ pub enum Condition {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Repair {
     /// Report the condition. Another replica then leads, and this one stays in the ISR.
-    GiveWay,
+    YieldLeadership,
     /// Report the condition. The replica then leaves the ISR, and another one leads.
     TakeOffline,
     /// Delete the replica's files and open an empty log, which replicates from the leader.

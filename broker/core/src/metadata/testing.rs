@@ -8,8 +8,8 @@ use super::command::{
     AllocateProducerIds, Command, CreateTopic, FEATURE_LEVEL, FormCluster, InitNamedProducer,
     LostWrites, RegisterBroker,
 };
+use super::entities::TopicDefaults;
 use super::image::Image;
-use super::parts::TopicDefaults;
 use super::topic_config::{Durability, Retention, TopicConfig};
 use crate::ids::{BrokerId, ClusterId, IncarnationId, Peer, StorageId, TopicId};
 use crate::names::{ProducerName, TopicName};
@@ -128,19 +128,19 @@ pub(crate) const LEVEL_3: &str = "\
     2a080a010110012201012a080a010110012201012a080a010110012201013080d095ffbc313813";
 
 /// Decodes a hex string.
-pub(crate) fn bytes_of(hexadecimal: &str) -> Vec<u8> {
+pub(crate) fn from_hex(hexadecimal: &str) -> Vec<u8> {
     let byte = |at| u8::from_str_radix(&hexadecimal[at..at + 2], 16).unwrap();
     (0..hexadecimal.len()).step_by(2).map(byte).collect()
 }
 
 /// A cluster that predates tiered storage.
 pub(crate) fn level_1() -> Image {
-    Image::decode(&bytes_of(LEVEL_1)).unwrap()
+    Image::decode(&from_hex(LEVEL_1)).unwrap()
 }
 
 /// A cluster that predates the groups topic.
 pub(crate) fn level_2() -> Image {
-    Image::decode(&bytes_of(LEVEL_2)).unwrap()
+    Image::decode(&from_hex(LEVEL_2)).unwrap()
 }
 
 /// Returns a broker's id and current epoch.

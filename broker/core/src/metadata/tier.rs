@@ -42,19 +42,19 @@ pub struct TierHeadCommit {
 
 /// The results of one command's tier heads.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct JudgedHeads {
+pub struct TierHeadResults {
     /// Partitions whose head was committed, in command order.
     pub committed: Vec<PartitionKey>,
     /// Partitions whose head was rejected, with the reason.
-    pub refused: Vec<(PartitionKey, TierHeadRefused)>,
+    pub rejected: Vec<(PartitionKey, TierHeadRejected)>,
 }
 
 /// The reason a head was rejected. It does not affect the command's other heads.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum TierHeadRefused {
+pub enum TierHeadRejected {
     /// The partition does not exist.
     #[error("the topic is gone; delete what was uploaded")]
-    TopicGone,
+    TopicDeleted,
     /// The broker is not the partition's leader.
     #[error("the broker does not lead the partition; leave the tier to the leader")]
     NotLeader,
@@ -69,16 +69,16 @@ pub enum TierHeadRefused {
     },
     /// The head's number is not greater than its parent's.
     #[error("the number is not above the present head's; take the next free one")]
-    NumberNotAbove,
+    NumberNotIncreasing,
     /// The start or end is below the current head's, or the start is after the end.
     #[error("start or end of the head would move back; offsets in the tier only move forward")]
-    MovesBack,
+    OffsetsRegress,
 }
 
 /// Displays a head number, or `none`.
-struct Shown(Option<u64>);
+struct OptionalNumber(Option<u64>);
 
-impl fmt::Display for Shown {
+impl fmt::Display for OptionalNumber {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             Some(number) => number.fmt(f),

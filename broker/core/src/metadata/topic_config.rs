@@ -124,7 +124,7 @@ macro_rules! configs {
 topic_settings!(configs);
 
 fn value<T: Value>(setting: &Setting, number: i64) -> Result<T, ConfigError> {
-    T::from_number(number).ok_or_else(|| refused(setting, number, REPLICATION_FACTOR_MAX))
+    T::from_number(number).ok_or_else(|| rejected(setting, number, REPLICATION_FACTOR_MAX))
 }
 
 fn default<T: Value>(name: &str) -> T {
@@ -231,7 +231,7 @@ impl Value for Compression {
 impl EffectiveConfig {
     /// Returns the age in milliseconds and the size in bytes beyond which retention removes
     /// records.
-    pub fn kept(&self) -> (Option<u64>, Option<u64>) {
+    pub fn retention_limits(&self) -> (Option<u64>, Option<u64>) {
         match self.cleanup_policy {
             CleanupPolicy::Compact => (None, None),
             CleanupPolicy::Delete | CleanupPolicy::CompactAndDelete => {
@@ -258,35 +258,31 @@ pub struct ConfigError {
 /// number to mean no limit. It excludes 0 where a client would not mean to delete everything.
 pub(super) fn allowed(setting: &Setting, replicas: u32) -> (u64, u64, &'static str) {
     const NUMBER_MAX: u64 = i64::MAX as u64;
-    let (least, most) = setting.form.range();
+    let (min, max) = setting.form.range();
     match setting.name {
-        "retention_ms" => (1, most, ", or -1 to keep everything"),
+        "retention_ms" => (1, max, ", or -1 to keep everything"),
         "retention_bytes" => (1, NUMBER_MAX, ", or -1 to keep everything"),
         "local_retention_ms" => (
-            least,
-            most,
+            min,
+            max,
             ", or -1 to keep local copies as long as the records",
         ),
         "local_retention_bytes" => (
-            least,
+            min,
             NUMBER_MAX,
             ", or -1 to keep local copies as long as the records",
         ),
-        "min_in_sync_replicas" => (
-            least,
-            most.min(replicas.into()),
-            " (the replication factor)",
-        ),
-        _ => (least, most, ""),
+        "min_in_sync_replicas" => (min, max.min(replicas.into()), " (the replication factor)"),
+        _ => (min, max, ""),
     }
 }
 
-fn refused(setting: &Setting, given: i64, replicas: u32) -> ConfigError {
-    let (least, most, more) = allowed(setting, replicas);
+fn rejected(setting: &Setting, given: i64, replicas: u32) -> ConfigError {
+    let (min, max, suffix) = allowed(setting, replicas);
     ConfigError {
         field: setting.name,
         given: given.into(),
-        allowed: format!("give {least} to {most}{more}"),
+        allowed: format!("give {min} to {max}{suffix}"),
     }
 }
 
@@ -298,11 +294,11 @@ impl TopicConfig {
             false => replication_factor,
         };
         for setting in TOPIC_SETTINGS {
-            let (least, most, _) = allowed(setting, replication_factor);
+            let (min, max, _) = allowed(setting, replication_factor);
             let given = self.get(setting).unwrap_or(-1);
             // Negative means absent or unbounded.
-            if u64::try_from(given).is_ok_and(|given| !(least..=most).contains(&given)) {
-                return Err(refused(setting, given, replication_factor));
+            if u64::try_from(given).is_ok_and(|given| !(min..=max).contains(&given)) {
+                return Err(rejected(setting, given, replication_factor));
             }
         }
         Ok(())
@@ -326,15 +322,15 @@ mod tests {
 
     use super::*;
 
-    fn check(change: impl FnOnce(&mut TopicConfig), refused: Option<&str>) {
+    fn check(change: impl FnOnce(&mut TopicConfig), rejected: Option<&str>) {
         let mut config = TopicConfig::default();
         change(&mut config);
         let error = config.validate(3).err().map(|error| error.to_string());
-        assert_eq!(error.as_deref(), refused);
+        assert_eq!(error.as_deref(), rejected);
     }
 
     #[test]
-    fn a_setting_out_of_its_range_is_refused_with_field_limit_and_remedy() {
+    fn a_setting_out_of_its_range_is_rejected_with_field_limit_and_remedy() {
         check(|_| {}, None);
         check(|c| c.retention_ms = Some(Retention::Unbounded), None);
         check(
@@ -375,10 +371,10 @@ mod tests {
     }
 
     #[test]
-    fn a_topics_own_settings_stand_over_the_defaults() {
+    fn topic_overrides_take_precedence_over_defaults() {
         let defaults = EffectiveConfig::default();
         assert_eq!(TopicConfig::default().effective(&defaults), defaults);
-        let own = TopicConfig {
+        let overrides = TopicConfig {
             retention_ms: Some(Retention::Unbounded),
             durability: Some(Durability::Replicated),
             tiering: Some(false),
@@ -392,11 +388,11 @@ mod tests {
             local_retention_bytes: Retention::Bounded(0),
             ..defaults.clone()
         };
-        assert_eq!(own.effective(&defaults), expected);
+        assert_eq!(overrides.effective(&defaults), expected);
     }
 
     #[test]
-    fn what_is_named_is_taken_over_and_returns_to_the_default() {
+    fn named_settings_are_copied_or_reset_to_default() {
         let mut config = TopicConfig {
             retention_ms: Some(Retention::Unbounded),
             segment_bytes: Some(1 << 20),
@@ -418,12 +414,12 @@ mod tests {
 
     /// Covers every setting's default and both ends of its range.
     #[test]
-    fn what_the_table_allows_is_a_value_and_the_words_are_those_of_the_types() {
+    fn settings_table_matches_the_value_types() {
         let defaults = TopicConfig::from(EffectiveConfig::default());
         assert_eq!(defaults.validate(1), Ok(()));
         for setting in TOPIC_SETTINGS {
-            let (least, most) = setting.form.range();
-            for number in [least, most] {
+            let (min, max) = setting.form.range();
+            for number in [min, max] {
                 let mut config = TopicConfig::default();
                 config.set(setting, number as i64).unwrap();
                 assert_eq!(config.get(setting), Some(number as i64));
@@ -435,7 +431,7 @@ mod tests {
                 "{error}"
             );
             let word = |value: &dyn std::fmt::Debug| format!("{value:?}").to_lowercase();
-            for number in least as i64..=most.min(5) as i64 {
+            for number in min as i64..=max.min(5) as i64 {
                 config.set(setting, number).unwrap();
                 let value = match setting.name {
                     "durability" => word(&config.durability.unwrap()),

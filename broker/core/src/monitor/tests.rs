@@ -3,23 +3,23 @@ use crate::metadata::testing::{cluster, create, peer, topic_id};
 use crate::metadata::{ChangeInSync, InSyncChange, Partition};
 
 /// Broker 1 and its monitor, in a cluster of three with one partition that it leads.
-struct World {
+struct Harness {
     image: Image,
     monitor: Monitor,
-    seen: Observation,
+    observation: Observation,
     probes_pass: bool,
 }
 
-impl World {
-    fn new() -> World {
+impl Harness {
+    fn new() -> Harness {
         let mut image = cluster(3);
         image
             .apply(&Command::CreateTopic(create("t", 1, 1)))
             .unwrap();
-        World {
+        Harness {
             monitor: Monitor::new(peer(&image, 1), true),
             image,
-            seen: Observation::default(),
+            observation: Observation::default(),
             probes_pass: true,
         }
     }
@@ -31,10 +31,10 @@ impl World {
     /// Runs for some seconds and returns the leader and the ISR size.
     fn run(&mut self, seconds: u64) -> (u32, usize) {
         for _ in 0..seconds {
-            self.seen.now_ms += 1_000;
+            self.observation.now_ms += 1_000;
             let targets = self.monitor.probe_targets(&self.image).into_iter();
-            self.seen.probes = targets.map(|id| (id, self.probes_pass)).collect();
-            if let Some(command) = self.monitor.turn(&self.image, &self.seen) {
+            self.observation.probes = targets.map(|id| (id, self.probes_pass)).collect();
+            if let Some(command) = self.monitor.step(&self.image, &self.observation) {
                 self.image.apply(&command).unwrap();
             }
         }
@@ -49,13 +49,13 @@ impl World {
         let lags = followers
             .iter()
             .map(|id| (BrokerId(*id), FollowerLag { lag_ms, idle_ms }));
-        self.seen.followers = FollowerLags(lags.collect());
+        self.observation.followers = FollowerLags(lags.collect());
     }
 
     fn set_isr(&mut self, followers: &[u32]) {
         let partition = self.partition();
         let change = InSyncChange {
-            resigns_for: None,
+            resign_in_favor_of: None,
             partition: self.image.all_partitions().next().unwrap().0,
             leader_epoch: partition.leader_epoch,
             partition_epoch: partition.epoch,
@@ -69,49 +69,52 @@ impl World {
 }
 
 #[test]
-fn a_full_broker_hands_over_and_returns_later_after_each_relapse() {
-    let mut world = World::new();
+fn a_full_broker_yields_leadership_and_recovers_later_after_each_relapse() {
+    let mut harness = Harness::new();
     for recovering_seconds in [10, 20, 40] {
-        world.seen.disk_full = true;
-        assert_eq!(world.run(1), (2, 2));
-        assert_eq!(Image::decode(&world.image.encode()).unwrap(), world.image);
-        assert_eq!(world.run(100), (2, 2));
-        world.seen.disk_full = false;
-        world.run(5);
-        world.set_isr(&[1, 3]);
-        assert_eq!(world.run(recovering_seconds), (2, 3));
-        assert_eq!(world.run(3), (1, 3));
+        harness.observation.disk_full = true;
+        assert_eq!(harness.run(1), (2, 2));
+        assert_eq!(
+            Image::decode(&harness.image.encode()).unwrap(),
+            harness.image
+        );
+        assert_eq!(harness.run(100), (2, 2));
+        harness.observation.disk_full = false;
+        harness.run(5);
+        harness.set_isr(&[1, 3]);
+        assert_eq!(harness.run(recovering_seconds), (2, 3));
+        assert_eq!(harness.run(3), (1, 3));
     }
 }
 
 #[test]
 fn lagging_followers_count_against_the_leader_only_if_its_probes_fail() {
-    let mut world = World::new();
-    world.lag(&[2, 3], 0);
-    assert_eq!(world.run(60), (1, 3));
-    world.probes_pass = false;
-    assert_eq!(world.run(2), (2, 2));
-    world.lag(&[], 0);
-    world.run(3_600);
-    assert!(world.image.broker(BrokerId(1)).unwrap().is_impaired());
+    let mut harness = Harness::new();
+    harness.lag(&[2, 3], 0);
+    assert_eq!(harness.run(60), (1, 3));
+    harness.probes_pass = false;
+    assert_eq!(harness.run(2), (2, 2));
+    harness.lag(&[], 0);
+    harness.run(3_600);
+    assert!(harness.image.broker(BrokerId(1)).unwrap().is_impaired());
 }
 
 #[test]
 fn an_eligible_replica_takes_over_when_all_followers_stall() {
-    let mut world = World::new();
-    world.lag(&[2], STALL_MS);
-    assert_eq!(world.run(60), (1, 3));
-    world.set_isr(&[]);
-    world.lag(&[2, 3], STALL_MS);
-    assert_eq!(world.run(1), (2, 1));
-    assert_eq!(world.partition().eligible, [BrokerId(1), BrokerId(3)]);
+    let mut harness = Harness::new();
+    harness.lag(&[2], STALL_MS);
+    assert_eq!(harness.run(60), (1, 3));
+    harness.set_isr(&[]);
+    harness.lag(&[2, 3], STALL_MS);
+    assert_eq!(harness.run(1), (2, 1));
+    assert_eq!(harness.partition().eligible, [BrokerId(1), BrokerId(3)]);
 }
 
 #[test]
-fn a_stalled_disk_hands_over() {
-    let mut world = World::new();
-    world.seen.disk_probe_ms = STALL_MS;
-    assert_eq!(world.run(1), (2, 2));
+fn a_stalled_disk_transfers_leadership() {
+    let mut harness = Harness::new();
+    harness.observation.disk_probe_ms = STALL_MS;
+    assert_eq!(harness.run(1), (2, 2));
 }
 
 #[test]

@@ -8,8 +8,8 @@ use crate::ids::BrokerId;
 
 /// The possible leadership transfers between brokers.
 #[derive(Default)]
-struct Leads {
-    count: BTreeMap<BrokerId, usize>,
+struct LeadershipGraph {
+    leader_counts: BTreeMap<BrokerId, usize>,
     /// For each `(leader, follower)` pair, the layout indexes of the partitions that they share.
     shared: BTreeMap<(BrokerId, BrokerId), BTreeSet<usize>>,
 }
@@ -17,49 +17,55 @@ struct Leads {
 impl Layout {
     /// Spreads leaderships as evenly as the replicas allow. A broker transfers one, possibly
     /// through a chain of other brokers, as long as the recipient has at least two fewer.
-    pub(super) fn even_leaders(&mut self) {
-        let mut leads = Leads::default();
-        leads.count.extend(self.hosts.iter().map(|host| (*host, 0)));
+    pub(super) fn balance_leaders(&mut self) {
+        let mut graph = LeadershipGraph::default();
+        graph
+            .leader_counts
+            .extend(self.hosts.iter().map(|host| (*host, 0)));
         for index in 0..self.partitions.len() {
-            self.note(&mut leads, index, true);
+            self.update_graph(&mut graph, index, true);
         }
-        let mut done = BTreeSet::new();
+        let mut exhausted = BTreeSet::new();
         loop {
-            let rest = leads.count.iter().filter(|(id, _)| !done.contains(*id));
-            let Some((&most, _)) = rest.max_by_key(|(id, count)| (**count, Reverse(**id))) else {
+            let candidates = graph
+                .leader_counts
+                .iter()
+                .filter(|(id, _)| !exhausted.contains(*id));
+            let Some((&busiest, _)) = candidates.max_by_key(|(id, count)| (**count, Reverse(**id)))
+            else {
                 return;
             };
-            let Some(way) = leads.way_down(most) else {
+            let Some(path) = graph.transfer_path(busiest) else {
                 // Every broker reachable from it leads about as many, so none of them can transfer
                 // either.
-                done.insert(most);
+                exhausted.insert(busiest);
                 continue;
             };
-            for (index, to) in way {
-                self.note(&mut leads, index, false);
-                if let Some(placed) = self.partitions.get_mut(index)
-                    && let Some(place) = placed.replicas.iter().position(|id| *id == to)
+            for (index, to) in path {
+                self.update_graph(&mut graph, index, false);
+                if let Some(entry) = self.partitions.get_mut(index)
+                    && let Some(position) = entry.replicas.iter().position(|id| *id == to)
                 {
-                    placed.replicas.swap(0, place);
+                    entry.replicas.swap(0, position);
                 }
-                self.note(&mut leads, index, true);
+                self.update_graph(&mut graph, index, true);
             }
         }
     }
 
     /// Adds a partition to its preferred leader's entries, or removes it. Drained and down brokers
     /// are skipped, since they get their leaderships back later.
-    fn note(&self, leads: &mut Leads, index: usize, counts: bool) {
+    fn update_graph(&self, graph: &mut LeadershipGraph, index: usize, add: bool) {
         let Some([leader, others @ ..]) = self.partitions.get(index).map(|p| &*p.replicas) else {
             return;
         };
-        let Some(count) = leads.count.get_mut(leader) else {
+        let Some(count) = graph.leader_counts.get_mut(leader) else {
             return;
         };
-        *count = count.saturating_add_signed(if counts { 1 } else { -1 });
+        *count = count.saturating_add_signed(if add { 1 } else { -1 });
         for other in others.iter().filter(|other| self.hosts.contains(other)) {
-            let shared = leads.shared.entry((*leader, *other)).or_default();
-            match counts {
+            let shared = graph.shared.entry((*leader, *other)).or_default();
+            match add {
                 true => shared.insert(index),
                 false => shared.remove(&index),
             };
@@ -67,30 +73,30 @@ impl Layout {
     }
 }
 
-impl Leads {
+impl LeadershipGraph {
     /// Returns the shortest chain of transfers from a broker to one that leads at least two fewer,
     /// as partitions with their new leaders.
-    fn way_down(&self, from: BrokerId) -> Option<Vec<(usize, BrokerId)>> {
-        let count = |id: &BrokerId| self.count.get(id).copied().unwrap_or(0);
-        let mut before: BTreeMap<BrokerId, (BrokerId, usize)> = BTreeMap::new();
-        let mut next = VecDeque::from([from]);
-        while let Some(at) = next.pop_front() {
-            if count(&at) + 1 < count(&from) {
-                let (mut way, mut at) = (Vec::new(), at);
-                while let Some((giver, index)) = before.get(&at) {
-                    way.push((*index, at));
-                    at = *giver;
+    fn transfer_path(&self, from: BrokerId) -> Option<Vec<(usize, BrokerId)>> {
+        let count = |id: &BrokerId| self.leader_counts.get(id).copied().unwrap_or(0);
+        let mut predecessors: BTreeMap<BrokerId, (BrokerId, usize)> = BTreeMap::new();
+        let mut queue = VecDeque::from([from]);
+        while let Some(current) = queue.pop_front() {
+            if count(&current) + 1 < count(&from) {
+                let (mut path, mut current) = (Vec::new(), current);
+                while let Some((source, index)) = predecessors.get(&current) {
+                    path.push((*index, current));
+                    current = *source;
                 }
-                return Some(way);
+                return Some(path);
             }
-            let all = (at, BrokerId(0))..=(at, BrokerId(u32::MAX));
-            for ((_, to), shared) in self.shared.range(all) {
+            let edges = (current, BrokerId(0))..=(current, BrokerId(u32::MAX));
+            for ((_, to), shared) in self.shared.range(edges) {
                 if let Some(first) = shared.first()
                     && *to != from
-                    && !before.contains_key(to)
+                    && !predecessors.contains_key(to)
                 {
-                    before.insert(*to, (at, *first));
-                    next.push_back(*to);
+                    predecessors.insert(*to, (current, *first));
+                    queue.push_back(*to);
                 }
             }
         }

@@ -17,10 +17,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use headwater_log::PartitionKey;
 
-pub use self::operation::{Operation, Planned, successor};
-pub use self::plan::{Holders, Plan, PlannedMove};
+pub use self::operation::{Operation, PlannedOperation, successor};
+pub use self::plan::{Placement, Plan, PlannedMove};
 use crate::ids::{BrokerId, TopicId};
-use crate::metadata::{Duty, Image, Partition, Racks, ReplicaMove};
+use crate::metadata::{AdminState, Image, Partition, Racks, ReplicaMove};
 
 /// A target placement of all partitions.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -33,19 +33,19 @@ struct Layout {
     brokers: usize,
     /// Sorted by partition index, then topic, so that moves are spread over many topics and no
     /// topic's load ends up on one broker.
-    partitions: Vec<Placed>,
+    partitions: Vec<PartitionLayout>,
     /// Whether to transfer leadership to the preferred replicas immediately.
-    preferred_lead: bool,
+    elect_preferred: bool,
 }
 
 /// A partition and its target replicas.
 #[derive(Clone, PartialEq, Eq, Debug)]
-struct Placed {
+struct PartitionLayout {
     key: PartitionKey,
     /// The preferred leader comes first.
     replicas: Vec<BrokerId>,
     /// Whether the replica count tracks the number of brokers, up to a limit.
-    follows_brokers: bool,
+    scales_with_brokers: bool,
 }
 
 /// There are too few brokers for the replicas of some topics.
@@ -57,24 +57,24 @@ struct TooFewBrokers {
 impl Layout {
     /// Returns the placement once all moves in progress are complete.
     fn of(image: &Image) -> Layout {
-        let staying = image
+        let remaining = image
             .brokers()
-            .filter(|broker| broker.duty != Duty::Leaving);
+            .filter(|broker| broker.admin_state != AdminState::Leaving);
         let groups = image.groups_topic();
-        let placed = |(key, partition): (PartitionKey, &Partition)| Placed {
+        let entry = |(key, partition): (PartitionKey, &Partition)| PartitionLayout {
             key,
             replicas: partition.final_replicas().to_vec(),
-            follows_brokers: groups == Some(TopicId(key.topic)),
+            scales_with_brokers: groups == Some(TopicId(key.topic)),
         };
-        let mut partitions: Vec<Placed> = image.all_partitions().map(placed).collect();
-        partitions.sort_by_key(|placed| (placed.key.index, placed.key.topic));
-        let hosts = image.brokers().filter(|broker| broker.takes_replicas());
+        let mut partitions: Vec<PartitionLayout> = image.all_partitions().map(entry).collect();
+        partitions.sort_by_key(|entry| (entry.key.index, entry.key.topic));
+        let hosts = image.brokers().filter(|broker| broker.accepts_replicas());
         Layout {
             hosts: hosts.map(|broker| broker.id).collect(),
             racks: image.racks(),
-            brokers: staying.count(),
+            brokers: remaining.count(),
             partitions,
-            preferred_lead: false,
+            elect_preferred: false,
         }
     }
 
@@ -83,45 +83,45 @@ impl Layout {
     /// brokers keep theirs.
     fn balance(&mut self) {
         self.spread_over_racks();
-        self.even_replicas();
-        self.even_leaders();
-        self.preferred_lead = true;
+        self.balance_replicas();
+        self.balance_leaders();
+        self.elect_preferred = true;
     }
 
     /// Returns the moves that reach this layout. If only the leader differs from the preferred one,
     /// the move changes just the leader.
     fn moves(&self, image: &Image) -> Vec<ReplicaMove> {
-        let is_to_lead = |partition: &Partition, preferred: Option<&BrokerId>| {
-            self.preferred_lead
+        let needs_election = |partition: &Partition, preferred: Option<&BrokerId>| {
+            self.elect_preferred
                 && partition.moving_to.is_empty()
                 && partition.leader.as_ref() != preferred
                 && preferred.is_some_and(|id| self.hosts.contains(id))
         };
-        let is_other = |placed: &&Placed| {
-            image.partition(placed.key).is_some_and(|partition| {
-                partition.final_replicas() != placed.replicas
-                    || is_to_lead(partition, placed.replicas.first())
+        let differs = |entry: &&PartitionLayout| {
+            image.partition(entry.key).is_some_and(|partition| {
+                partition.final_replicas() != entry.replicas
+                    || needs_election(partition, entry.replicas.first())
             })
         };
-        let others = self.partitions.iter().filter(is_other);
-        let moves = others.map(|placed| ReplicaMove {
-            partition: placed.key,
-            replicas: placed.replicas.clone(),
+        let changed = self.partitions.iter().filter(differs);
+        let moves = changed.map(|entry| ReplicaMove {
+            partition: entry.key,
+            replicas: entry.replicas.clone(),
         });
         moves.collect()
     }
 
     /// Returns the replica count of each broker that accepts replicas.
-    fn held(&self) -> BTreeMap<BrokerId, usize> {
-        self.count(self.partitions.iter().flat_map(|placed| &placed.replicas))
+    fn replica_counts(&self) -> BTreeMap<BrokerId, usize> {
+        self.count(self.partitions.iter().flat_map(|entry| &entry.replicas))
     }
 
     /// Returns the number of preferred leaderships of each broker that accepts replicas.
-    fn leads(&self) -> BTreeMap<BrokerId, usize> {
+    fn leader_counts(&self) -> BTreeMap<BrokerId, usize> {
         self.count(
             self.partitions
                 .iter()
-                .filter_map(|placed| placed.replicas.first()),
+                .filter_map(|entry| entry.replicas.first()),
         )
     }
 

@@ -8,7 +8,7 @@ use super::{Layout, Plan};
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::MOVES_PER_COMMAND_MAX;
 use crate::metadata::{
-    Applied, Broker, Command, Duty, Image, MoveReplicas, Partition, Refused, ReplicaMove,
+    AdminState, Applied, Broker, Command, Image, MoveReplicas, Partition, Rejected, ReplicaMove,
 };
 
 /// An administrative operation on brokers or their replicas.
@@ -40,7 +40,7 @@ pub enum Operation {
     /// Moves one partition.
     Move(ReplicaMove),
     /// Elects a broker as leader of a leaderless partition. Records that it lacks are lost.
-    LeadWithLoss {
+    ElectUncleanLeader {
         partition: PartitionKey,
         /// Must hold a replica of the partition.
         broker: BrokerId,
@@ -49,7 +49,7 @@ pub enum Operation {
 
 /// The commands for an operation, and the moves they cause.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Planned {
+pub struct PlannedOperation {
     /// Must be proposed in this order. Each is idempotent.
     pub commands: Vec<Command>,
     pub plan: Plan,
@@ -66,7 +66,7 @@ impl Operation {
     ///
     /// # Errors
     /// Fails if the operation is not possible.
-    pub fn plan(self, image: &Image) -> Result<Planned, Refused> {
+    pub fn plan(self, image: &Image) -> Result<PlannedOperation, Rejected> {
         let mut draft = Draft {
             image: image.clone(),
             commands: Vec::new(),
@@ -84,23 +84,23 @@ impl Operation {
             Operation::Rebalance => {
                 let mut layout = Layout::of(image);
                 layout.balance();
-                draft.reach(&layout)?;
+                draft.apply_layout(&layout)?;
             }
             Operation::ElectPreferredLeaders => {
-                let in_place = image
+                let elections = image
                     .displaced_leaders()
                     .map(|(key, partition)| ReplicaMove {
                         partition: key,
                         replicas: partition.replicas.clone(),
                     });
-                draft.send(in_place.collect())?;
+                draft.apply_moves(elections.collect())?;
             }
-            Operation::Move(one) => draft.send(vec![one])?,
-            Operation::LeadWithLoss { partition, broker } => {
-                draft.apply(Command::LeadWithLoss { partition, broker })?;
+            Operation::Move(replica_move) => draft.apply_moves(vec![replica_move])?,
+            Operation::ElectUncleanLeader { partition, broker } => {
+                draft.apply(Command::ElectUncleanLeader { partition, broker })?;
             }
         }
-        Ok(Planned {
+        Ok(PlannedOperation {
             plan: Plan::between(image, &draft.image),
             commands: draft.commands,
         })
@@ -108,23 +108,30 @@ impl Operation {
 }
 
 impl Draft {
-    fn apply(&mut self, command: Command) -> Result<(), Refused> {
-        if self.image.apply(&command)? != Applied::Nothing {
+    fn apply(&mut self, command: Command) -> Result<(), Rejected> {
+        if self.image.apply(&command)? != Applied::NoChange {
             self.commands.push(command);
         }
         Ok(())
     }
 
-    fn set_duty(&mut self, broker: BrokerId, duty: Duty) -> Result<(), Refused> {
-        self.apply(Command::SetDuty { broker, duty })
+    fn set_admin_state(
+        &mut self,
+        broker: BrokerId,
+        admin_state: AdminState,
+    ) -> Result<(), Rejected> {
+        self.apply(Command::SetAdminState {
+            broker,
+            admin_state,
+        })
     }
 
     /// Adds the moves needed to reach the layout.
-    fn reach(&mut self, layout: &Layout) -> Result<(), Refused> {
-        self.send(layout.moves(&self.image))
+    fn apply_layout(&mut self, layout: &Layout) -> Result<(), Rejected> {
+        self.apply_moves(layout.moves(&self.image))
     }
 
-    fn send(&mut self, moves: Vec<ReplicaMove>) -> Result<(), Refused> {
+    fn apply_moves(&mut self, moves: Vec<ReplicaMove>) -> Result<(), Rejected> {
         for moves in moves.chunks(MOVES_PER_COMMAND_MAX) {
             let moves = moves.to_vec();
             self.apply(Command::MoveReplicas(MoveReplicas { moves }))?;
@@ -132,31 +139,31 @@ impl Draft {
         Ok(())
     }
 
-    fn drain(&mut self, broker: BrokerId) -> Result<(), Refused> {
-        match self.broker(broker)?.duty {
-            Duty::Full => self.set_duty(broker, Duty::Drained),
+    fn drain(&mut self, broker: BrokerId) -> Result<(), Rejected> {
+        match self.broker(broker)?.admin_state {
+            AdminState::Active => self.set_admin_state(broker, AdminState::Drained),
             // A leaving broker is already drained.
-            Duty::Drained | Duty::Leaving => Ok(()),
+            AdminState::Drained | AdminState::Leaving => Ok(()),
         }
     }
 
-    fn undrain(&mut self, broker: BrokerId) -> Result<(), Refused> {
-        self.set_duty(broker, Duty::Full)?;
-        let leaves = |partition: &Partition| {
+    fn undrain(&mut self, broker: BrokerId) -> Result<(), Rejected> {
+        self.set_admin_state(broker, AdminState::Active)?;
+        let is_moving_away = |partition: &Partition| {
             partition.replicas.contains(&broker) && !partition.final_replicas().contains(&broker)
         };
         let moving = self.image.all_partitions();
-        let moving = moving.filter(|(_, partition)| leaves(partition));
-        let stops = moving.map(|(partition, _)| ReplicaMove {
+        let moving = moving.filter(|(_, partition)| is_moving_away(partition));
+        let cancellations = moving.map(|(partition, _)| ReplicaMove {
             partition,
             replicas: Vec::new(),
         });
-        self.send(stops.collect())
+        self.apply_moves(cancellations.collect())
     }
 
-    fn decommission(&mut self, brokers: &[BrokerId]) -> Result<(), Refused> {
+    fn decommission(&mut self, brokers: &[BrokerId]) -> Result<(), Rejected> {
         for &broker in brokers {
-            self.set_duty(broker, Duty::Leaving)?;
+            self.set_admin_state(broker, AdminState::Leaving)?;
             self.check_copies(
                 broker,
                 "bring the broker back, or replace it and accept the loss",
@@ -164,10 +171,10 @@ impl Draft {
         }
         let mut layout = Layout::of(&self.image);
         for &broker in brokers {
-            let emptied = layout.empty(broker);
+            let emptied = layout.evacuate(broker);
             emptied.map_err(|error| self.too_few_brokers(broker, &error.topics))?;
         }
-        self.reach(&layout)
+        self.apply_layout(&layout)
     }
 
     fn replace(
@@ -175,7 +182,7 @@ impl Draft {
         old: BrokerId,
         new: Option<BrokerId>,
         accept_loss: bool,
-    ) -> Result<(), Refused> {
+    ) -> Result<(), Rejected> {
         if !self.broker(old)?.fenced {
             let allowed = "it is live; drain or decommission it instead";
             return Err(invalid("broker_id", old, allowed));
@@ -183,19 +190,19 @@ impl Draft {
         if !accept_loss {
             self.check_copies(old, "bring the broker back, or accept the loss")?;
         }
-        self.set_duty(old, Duty::Leaving)?;
+        self.set_admin_state(old, AdminState::Leaving)?;
         let Some(new) = new else {
             return Ok(());
         };
-        if !self.image.broker(new).is_some_and(Broker::takes_replicas) {
+        if !self.image.broker(new).is_some_and(Broker::accepts_replicas) {
             let allowed = "name a live broker that is not drained";
             return Err(invalid("replacement_id", new, allowed));
         }
-        let lost = self.only_on(old);
+        let lost = self.last_copies_on(old);
         let mut layout = Layout::of(&self.image);
         let replaced = layout.replace(old, new);
         replaced.map_err(|error| self.too_few_brokers(old, &error.topics))?;
-        self.reach(&layout)?;
+        self.apply_layout(&layout)?;
         for partition in lost {
             let replicas = self
                 .image
@@ -204,43 +211,43 @@ impl Draft {
             let live = |id: &&BrokerId| self.image.broker(**id).is_some_and(|it| !it.fenced);
             let broker = replicas.and_then(|replicas| replicas.iter().find(live));
             if let Some(&broker) = broker {
-                self.apply(Command::LeadWithLoss { partition, broker })?;
+                self.apply(Command::ElectUncleanLeader { partition, broker })?;
             }
         }
         Ok(())
     }
 
-    fn broker(&self, broker: BrokerId) -> Result<&Broker, Refused> {
-        let known = self.image.broker(broker);
-        known.ok_or(Refused::BrokerNotFound { broker })
+    fn broker(&self, broker: BrokerId) -> Result<&Broker, Rejected> {
+        let existing = self.image.broker(broker);
+        existing.ok_or(Rejected::BrokerNotFound { broker })
     }
 
     /// Returns the partitions whose only complete copy is on this broker, which is down. Brokers
     /// being replaced do not count as copies.
-    fn only_on(&self, broker: BrokerId) -> Vec<PartitionKey> {
-        let is_given_up = |id: &BrokerId| {
+    fn last_copies_on(&self, broker: BrokerId) -> Vec<PartitionKey> {
+        let is_being_replaced = |id: &BrokerId| {
             self.image
                 .broker(*id)
-                .is_some_and(|it| it.fenced && it.duty == Duty::Leaving)
+                .is_some_and(|it| it.fenced && it.admin_state == AdminState::Leaving)
         };
         let is_lost = |partition: &Partition| {
             let complete = partition.isr.iter().chain(&partition.eligible);
-            let mut known = complete.chain(partition.last_known.keys());
+            let mut copies = complete.chain(partition.last_known.keys());
             partition.leader.is_none()
                 && partition.replicas.contains(&broker)
-                && known.all(|id| *id == broker || is_given_up(id))
+                && copies.all(|id| *id == broker || is_being_replaced(id))
         };
         let partitions = self.image.all_partitions();
         let lost = partitions.filter(|(_, partition)| is_lost(partition));
         lost.map(|(key, _)| key).collect()
     }
 
-    fn check_copies(&self, broker: BrokerId, remedy: &'static str) -> Result<(), Refused> {
-        let lost = self.only_on(broker);
+    fn check_copies(&self, broker: BrokerId, remedy: &'static str) -> Result<(), Rejected> {
+        let lost = self.last_copies_on(broker);
         let topics: BTreeSet<TopicId> = lost.iter().map(|key| TopicId(key.topic)).collect();
         match topics.is_empty() {
             true => Ok(()),
-            false => Err(Refused::LastCopy {
+            false => Err(Rejected::LastCopy {
                 broker,
                 topics: self.names(&topics),
                 remedy,
@@ -248,8 +255,8 @@ impl Draft {
         }
     }
 
-    fn too_few_brokers(&self, broker: BrokerId, topics: &BTreeSet<TopicId>) -> Refused {
-        Refused::TooFewBrokersLeft {
+    fn too_few_brokers(&self, broker: BrokerId, topics: &BTreeSet<TopicId>) -> Rejected {
+        Rejected::TooFewBrokersLeft {
             broker,
             topics: self.names(topics),
         }
@@ -270,15 +277,15 @@ impl Draft {
 /// node name, or else the only one without replicas.
 pub fn successor(image: &Image, old: BrokerId) -> Option<BrokerId> {
     let name = &image.broker(old)?.node_name;
-    let live = || image.brokers().filter(|broker| broker.takes_replicas());
-    let namesake = live().find(|broker| broker.node_name == *name);
+    let live = || image.brokers().filter(|broker| broker.accepts_replicas());
+    let same_name = live().find(|broker| broker.node_name == *name);
     let mut empty = live().filter(|broker| broker.replicas == 0);
     let only = empty.next().filter(|_| empty.next().is_none());
-    namesake.or(only).map(|broker| broker.id)
+    same_name.or(only).map(|broker| broker.id)
 }
 
-fn invalid(field: &'static str, given: BrokerId, allowed: &str) -> Refused {
-    Refused::Invalid {
+fn invalid(field: &'static str, given: BrokerId, allowed: &str) -> Rejected {
+    Rejected::Invalid {
         field,
         given: given.to_string(),
         allowed: allowed.to_owned(),

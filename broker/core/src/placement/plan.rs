@@ -17,14 +17,14 @@ pub struct Plan {
 pub struct PlannedMove {
     pub partition: PartitionKey,
     /// The current placement.
-    pub before: Holders,
+    pub before: Placement,
     /// The placement once the move is complete.
-    pub after: Holders,
+    pub after: Placement,
 }
 
 /// A partition's replicas and leader.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Holders {
+pub struct Placement {
     /// The preferred leader comes first.
     pub replicas: Vec<BrokerId>,
     /// The current or expected leader, if any.
@@ -36,10 +36,10 @@ impl Plan {
     pub fn between(before: &Image, after: &Image) -> Plan {
         let mut moves = Vec::new();
         for (key, partition) in after.all_partitions() {
-            let Some(known) = before.partition(key) else {
+            let Some(previous) = before.partition(key) else {
                 continue;
             };
-            let (before, after) = (Holders::of(known), Holders::of(partition));
+            let (before, after) = (Placement::of(previous), Placement::of(partition));
             if before != after {
                 moves.push(PlannedMove {
                     partition: key,
@@ -52,10 +52,10 @@ impl Plan {
     }
 }
 
-impl Holders {
-    fn of(partition: &Partition) -> Holders {
+impl Placement {
+    fn of(partition: &Partition) -> Placement {
         let replicas = partition.final_replicas().to_vec();
-        Holders {
+        Placement {
             leader: match partition.moving_to.is_empty() {
                 true => partition.leader,
                 // The first target replica leads once all are in sync.

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Layout, Placed, TooFewBrokers};
+use super::{Layout, PartitionLayout, TooFewBrokers};
 use crate::ids::{BrokerId, TopicId};
 
 impl Layout {
@@ -12,29 +12,29 @@ impl Layout {
     ///
     /// # Errors
     /// Fails if a partition would lose a replica.
-    pub(super) fn empty(&mut self, broker: BrokerId) -> Result<(), TooFewBrokers> {
+    pub(super) fn evacuate(&mut self, broker: BrokerId) -> Result<(), TooFewBrokers> {
         self.hosts.remove(&broker);
-        let (brokers, mut held) = (self.brokers, self.held());
-        let (racks, mut leads) = (&self.racks, self.leads());
+        let (brokers, mut load) = (self.brokers, self.replica_counts());
+        let (racks, mut leader_counts) = (&self.racks, self.leader_counts());
         let mut topics = BTreeSet::new();
-        for placed in &mut self.partitions {
-            let Some(place) = placed.place_of(broker) else {
+        for entry in &mut self.partitions {
+            let Some(position) = entry.position_of(broker) else {
                 continue;
             };
-            if placed.follows_brokers && placed.replicas.len() > brokers {
-                placed.replicas.remove(place);
+            if entry.scales_with_brokers && entry.replicas.len() > brokers {
+                entry.replicas.remove(position);
                 continue;
             }
-            let others = placed.without(place);
-            match racks.best_host(&held, &others) {
+            let others = entry.without(position);
+            match racks.best_host(&load, &others) {
                 Some(id) => {
-                    *held.entry(id).or_default() += 1;
-                    placed.put(place, id);
-                    if place == 0 {
-                        placed.prefer_least(&mut leads);
+                    *load.entry(id).or_default() += 1;
+                    entry.set_replica(position, id);
+                    if position == 0 {
+                        entry.prefer_least_loaded(&mut leader_counts);
                     }
                 }
-                None => _ = topics.insert(TopicId(placed.key.topic)),
+                None => _ = topics.insert(TopicId(entry.key.topic)),
             }
         }
         match topics.is_empty() {
@@ -48,33 +48,33 @@ impl Layout {
     /// # Errors
     /// Fails if a partition would lose a replica.
     pub(super) fn replace(&mut self, old: BrokerId, new: BrokerId) -> Result<(), TooFewBrokers> {
-        for placed in &mut self.partitions {
-            if let Some(place) = placed.place_of(old)
-                && !placed.replicas.contains(&new)
+        for entry in &mut self.partitions {
+            if let Some(position) = entry.position_of(old)
+                && !entry.replicas.contains(&new)
             {
-                placed.put(place, new);
+                entry.set_replica(position, new);
             }
         }
-        self.empty(old)
+        self.evacuate(old)
     }
 
     /// Moves replicas that share a rack to racks with fewer of the partition's replicas.
     pub(super) fn spread_over_racks(&mut self) {
-        let mut held = self.held();
+        let mut load = self.replica_counts();
         let (racks, hosts) = (&self.racks, &self.hosts);
-        for placed in &mut self.partitions {
-            for place in (0..placed.replicas.len()).rev() {
-                let Some(from) = placed.replicas.get(place).copied() else {
+        for entry in &mut self.partitions {
+            for position in (0..entry.replicas.len()).rev() {
+                let Some(from) = entry.replicas.get(position).copied() else {
                     continue;
                 };
-                let others = placed.without(place);
-                let crowd = racks.crowd(from, &others);
-                if let Some(to) = racks.best_host(&held, &others)
-                    && racks.crowd(to, &others) < crowd
+                let others = entry.without(position);
+                let replicas_in_rack = racks.replicas_in_rack(from, &others);
+                if let Some(to) = racks.best_host(&load, &others)
+                    && racks.replicas_in_rack(to, &others) < replicas_in_rack
                     && hosts.contains(&from)
                 {
-                    placed.put(place, to);
-                    pass_on(&mut held, from, to);
+                    entry.set_replica(position, to);
+                    transfer_load(&mut load, from, to);
                 }
             }
         }
@@ -82,43 +82,51 @@ impl Layout {
 
     /// Moves replicas from the most to the least loaded brokers, until no two differ by more than
     /// one or rack constraints prevent it.
-    pub(super) fn even_replicas(&mut self) {
-        let (mut held, mut passed) = (self.held(), Passed::new());
+    pub(super) fn balance_replicas(&mut self) {
+        let (mut load, mut cursors) = (self.replica_counts(), ScanCursors::new());
         loop {
-            let is_first_look = passed.is_empty();
-            match self.next_gift(&held, &mut passed) {
-                Some(Gift { index, from, to }) => {
-                    if let Some(placed) = self.partitions.get_mut(index)
-                        && let Some(place) = placed.place_of(from)
+            let is_full_scan = cursors.is_empty();
+            match self.next_move(&load, &mut cursors) {
+                Some(BalancingMove { index, from, to }) => {
+                    if let Some(entry) = self.partitions.get_mut(index)
+                        && let Some(position) = entry.position_of(from)
                     {
-                        placed.put(place, to);
-                        pass_on(&mut held, from, to);
+                        entry.set_replica(position, to);
+                        transfer_load(&mut load, from, to);
                     }
                 }
-                None if is_first_look => return,
+                None if is_full_scan => return,
                 // A move that was impossible earlier may be possible now.
-                None => passed.clear(),
+                None => cursors.clear(),
             }
         }
     }
 
     /// Finds the next replica to move, preferably from the most to the least loaded broker.
-    fn next_gift(&self, held: &BTreeMap<BrokerId, usize>, passed: &mut Passed) -> Option<Gift> {
+    fn next_move(
+        &self,
+        load: &BTreeMap<BrokerId, usize>,
+        cursors: &mut ScanCursors,
+    ) -> Option<BalancingMove> {
         let mut order: Vec<(usize, BrokerId)> =
-            held.iter().map(|(id, held)| (*held, *id)).collect();
+            load.iter().map(|(id, load)| (*load, *id)).collect();
         order.sort();
-        let mut givers = order.clone();
-        givers.sort_by_key(|(held, id)| (Reverse(*held), *id));
-        for (most, from) in givers {
-            for &(_, to) in order.iter().take_while(|(least, _)| least + 1 < most) {
+        let mut sources = order.clone();
+        sources.sort_by_key(|(load, id)| (Reverse(*load), *id));
+        for (from_load, from) in sources {
+            for &(_, to) in order
+                .iter()
+                .take_while(|(to_load, _)| to_load + 1 < from_load)
+            {
                 // Prefer moving followers, so that leaders stay in place.
-                for leads in [false, true] {
-                    let next = passed.entry((from, to, leads)).or_default();
+                for include_leaders in [false, true] {
+                    let next = cursors.entry((from, to, include_leaders)).or_default();
                     let mut rest = self.partitions.iter().enumerate().skip(*next);
-                    let found = rest.find(|(_, placed)| self.may_give(placed, from, to, leads));
+                    let found =
+                        rest.find(|(_, entry)| self.can_move(entry, from, to, include_leaders));
                     *next = found.map_or(self.partitions.len(), |(index, _)| index);
                     if let Some((index, _)) = found {
-                        return Some(Gift { index, from, to });
+                        return Some(BalancingMove { index, from, to });
                     }
                 }
             }
@@ -128,59 +136,68 @@ impl Layout {
 
     /// Whether the replica on `from` can move to `to` without worsening the rack spread. The
     /// preferred leader moves only if `include_leaders` is set.
-    fn may_give(&self, placed: &Placed, from: BrokerId, to: BrokerId, leads: bool) -> bool {
-        let place = placed.place_of(from).filter(|place| leads || *place > 0);
-        let Some(place) = place.filter(|_| placed.place_of(to).is_none()) else {
+    fn can_move(
+        &self,
+        entry: &PartitionLayout,
+        from: BrokerId,
+        to: BrokerId,
+        include_leaders: bool,
+    ) -> bool {
+        let position = entry
+            .position_of(from)
+            .filter(|position| include_leaders || *position > 0);
+        let Some(position) = position.filter(|_| entry.position_of(to).is_none()) else {
             return false;
         };
-        let others = placed.without(place);
-        self.racks.crowd(to, &others) <= self.racks.crowd(from, &others)
+        let others = entry.without(position);
+        self.racks.replicas_in_rack(to, &others) <= self.racks.replicas_in_rack(from, &others)
     }
 }
 
 /// Scan position in the partitions for each `(from, to, include_leaders)`.
-type Passed = BTreeMap<(BrokerId, BrokerId, bool), usize>;
+type ScanCursors = BTreeMap<(BrokerId, BrokerId, bool), usize>;
 
-struct Gift {
+struct BalancingMove {
     /// Index of the partition in the layout.
     index: usize,
     from: BrokerId,
     to: BrokerId,
 }
 
-fn pass_on(held: &mut BTreeMap<BrokerId, usize>, from: BrokerId, to: BrokerId) {
+fn transfer_load(load: &mut BTreeMap<BrokerId, usize>, from: BrokerId, to: BrokerId) {
     for (id, change) in [(from, -1), (to, 1)] {
-        let held = held.entry(id).or_default();
-        *held = held.saturating_add_signed(change);
+        let load = load.entry(id).or_default();
+        *load = load.saturating_add_signed(change);
     }
 }
 
-impl Placed {
-    fn place_of(&self, broker: BrokerId) -> Option<usize> {
+impl PartitionLayout {
+    fn position_of(&self, broker: BrokerId) -> Option<usize> {
         self.replicas.iter().position(|id| *id == broker)
     }
 
     /// Makes the replica with the fewest leaderships the preferred leader, among the brokers in
     /// `leader_counts`.
-    fn prefer_least(&mut self, leads: &mut BTreeMap<BrokerId, usize>) {
+    fn prefer_least_loaded(&mut self, leader_counts: &mut BTreeMap<BrokerId, usize>) {
         let counted = self.replicas.iter().enumerate();
-        let counted = counted.filter_map(|(place, id)| Some((*leads.get(id)?, *id, place)));
-        if let Some((_, id, place)) = counted.min() {
-            self.replicas.swap(0, place);
-            *leads.entry(id).or_default() += 1;
+        let counted =
+            counted.filter_map(|(position, id)| Some((*leader_counts.get(id)?, *id, position)));
+        if let Some((_, id, position)) = counted.min() {
+            self.replicas.swap(0, position);
+            *leader_counts.entry(id).or_default() += 1;
         }
     }
 
     /// Returns the replicas except the one at this position.
-    fn without(&self, place: usize) -> Vec<BrokerId> {
+    fn without(&self, position: usize) -> Vec<BrokerId> {
         let mut others = self.replicas.clone();
-        others.remove(place);
+        others.remove(position);
         others
     }
 
     /// Replaces the replica at this position.
-    fn put(&mut self, place: usize, broker: BrokerId) {
-        if let Some(replica) = self.replicas.get_mut(place) {
+    fn set_replica(&mut self, position: usize, broker: BrokerId) {
+        if let Some(replica) = self.replicas.get_mut(position) {
             *replica = broker;
         }
     }

@@ -11,32 +11,32 @@ use super::*;
 
 /// One topic's partitions on brokers numbered from 1. The `closed` brokers accept no replicas.
 fn layout(brokers: u32, closed: &[u32], partitions: Vec<Vec<u32>>) -> Layout {
-    let placed = |(index, replicas): (u32, Vec<u32>)| Placed {
+    let entry = |(index, replicas): (u32, Vec<u32>)| PartitionLayout {
         key: PartitionKey {
             topic: Uuid::from_u128(1),
             index,
         },
         replicas: replicas.into_iter().map(BrokerId).collect(),
-        follows_brokers: false,
+        scales_with_brokers: false,
     };
     let hosts = (1..=brokers).filter(|id| !closed.contains(id));
     Layout {
         hosts: hosts.map(BrokerId).collect(),
         racks: Racks::default(),
         brokers: brokers as usize,
-        partitions: (0..).zip(partitions).map(placed).collect(),
-        preferred_lead: false,
+        partitions: (0..).zip(partitions).map(entry).collect(),
+        elect_preferred: false,
     }
 }
 
 fn replicas(layout: &Layout) -> Vec<Vec<u32>> {
-    let numbers = |placed: &Placed| placed.replicas.iter().map(|id| id.0).collect();
+    let numbers = |entry: &PartitionLayout| entry.replicas.iter().map(|id| id.0).collect();
     layout.partitions.iter().map(numbers).collect()
 }
 
 fn moved(before: &Layout, after: &Layout) -> usize {
     let pairs = before.partitions.iter().zip(&after.partitions);
-    let new = |(before, after): (&Placed, &Placed)| {
+    let new = |(before, after): (&PartitionLayout, &PartitionLayout)| {
         let new = after
             .replicas
             .iter()
@@ -79,29 +79,32 @@ fn leaders_are_spread_without_moving_records() {
     );
     let before = layout.clone();
     layout.balance();
-    assert_eq!((moved(&before, &layout), spread(&layout.leads())), (0, 0));
+    assert_eq!(
+        (moved(&before, &layout), spread(&layout.leader_counts())),
+        (0, 0)
+    );
 }
 
 #[test]
-fn an_emptied_broker_gives_what_it_leads_to_those_who_lead_least() {
+fn an_evacuated_brokers_leaderships_go_to_the_least_loaded_replicas() {
     let mut layout = layout(4, &[], vec![vec![1, 2, 3], vec![2, 3, 1], vec![2, 3, 4]]);
-    layout.empty(BrokerId(1)).unwrap();
+    layout.evacuate(BrokerId(1)).unwrap();
     assert_eq!(replicas(&layout), [[3, 2, 4], [2, 3, 4], [2, 3, 4]]);
 }
 
 #[test]
-fn a_broker_cannot_be_emptied_where_too_few_are_left() {
+fn a_broker_cannot_be_evacuated_if_too_few_remain() {
     let mut layout = layout(4, &[4], vec![vec![1, 2, 3]]);
     let topics = BTreeSet::from([TopicId(Uuid::from_u128(1))]);
-    assert_eq!(layout.empty(BrokerId(1)), Err(TooFewBrokers { topics }));
+    assert_eq!(layout.evacuate(BrokerId(1)), Err(TooFewBrokers { topics }));
 }
 
 #[test]
-fn a_topic_that_follows_the_number_of_brokers_shrinks_with_it() {
+fn a_topic_that_scales_with_the_brokers_shrinks_with_them() {
     let mut layout = layout(3, &[], vec![vec![1, 2, 3]]);
-    layout.partitions[0].follows_brokers = true;
+    layout.partitions[0].scales_with_brokers = true;
     layout.brokers = 2;
-    layout.empty(BrokerId(2)).unwrap();
+    layout.evacuate(BrokerId(2)).unwrap();
     assert_eq!(replicas(&layout), [[1, 3]]);
 }
 
@@ -135,7 +138,7 @@ fn replicas_that_share_a_rack_move_to_another() {
     ));
     layout.balance();
     assert_eq!(replicas(&layout), [[1, 4], [3, 1], [4, 2], [2, 3]]);
-    layout.empty(BrokerId(1)).unwrap();
+    layout.evacuate(BrokerId(1)).unwrap();
     assert_eq!(replicas(&layout), [[2, 4], [3, 2], [4, 2], [2, 3]]);
 }
 
@@ -154,12 +157,12 @@ fn layouts() -> impl Strategy<Value = Layout> {
 
 /// Checks that each partition keeps its replica count on distinct brokers, and that only accepting
 /// brokers gained replicas.
-fn check_sound(before: &Layout, after: &Layout) {
-    for (before, placed) in before.partitions.iter().zip(&after.partitions) {
-        let distinct: BTreeSet<_> = placed.replicas.iter().collect();
+fn check_valid(before: &Layout, after: &Layout) {
+    for (before, entry) in before.partitions.iter().zip(&after.partitions) {
+        let distinct: BTreeSet<_> = entry.replicas.iter().collect();
         assert_eq!(distinct.len(), before.replicas.len());
         let is_known = |id| before.replicas.contains(id) || after.hosts.contains(id);
-        assert!(placed.replicas.iter().all(is_known));
+        assert!(entry.replicas.iter().all(is_known));
     }
 }
 
@@ -168,8 +171,8 @@ proptest! {
     fn balancing_is_even_and_minimal(before in layouts()) {
         let mut after = before.clone();
         after.balance();
-        check_sound(&before, &after);
-        let (had, has) = (before.held(), after.held());
+        check_valid(&before, &after);
+        let (had, has) = (before.replica_counts(), after.replica_counts());
         prop_assert!(spread(&has) <= 1, "{has:?}");
         let excess = had.iter().map(|(id, had)| had.saturating_sub(has[id]));
         prop_assert_eq!(moved(&before, &after), excess.sum::<usize>());
@@ -187,16 +190,16 @@ proptest! {
         let before = in_two_racks(before);
         let mut after = before.clone();
         after.balance();
-        check_sound(&before, &after);
+        check_valid(&before, &after);
         let racks_of = |ids: &mut dyn Iterator<Item = &BrokerId>| {
             let racks: BTreeSet<_> = ids.map(|id| after.racks.0.get(id)).collect();
             racks.len()
         };
         let open = racks_of(&mut after.hosts.iter());
-        for placed in &after.partitions {
-            let all_open = placed.replicas.iter().all(|id| after.hosts.contains(id));
-            if all_open && placed.replicas.len() > 1 {
-                prop_assert_eq!(racks_of(&mut placed.replicas.iter()), open);
+        for entry in &after.partitions {
+            let all_open = entry.replicas.iter().all(|id| after.hosts.contains(id));
+            if all_open && entry.replicas.len() > 1 {
+                prop_assert_eq!(racks_of(&mut entry.replicas.iter()), open);
             }
         }
         let mut again = after.clone();
@@ -208,10 +211,10 @@ proptest! {
     fn no_leader_could_be_given_to_a_broker_with_two_fewer(before in layouts()) {
         let mut after = before.clone();
         after.balance();
-        let leaders = after.leads();
-        for placed in &after.partitions {
+        let leaders = after.leader_counts();
+        for entry in &after.partitions {
             let count = |id: &BrokerId| leaders.get(id).copied();
-            let (first, others) = placed.replicas.split_first().unwrap();
+            let (first, others) = entry.replicas.split_first().unwrap();
             for other in others.iter().filter_map(count) {
                 prop_assert!(count(first).is_none_or(|first| first <= other + 1), "{leaders:?}");
             }
@@ -222,11 +225,11 @@ proptest! {
     fn evacuation_moves_only_that_brokers_replicas(before in layouts(), broker in 1..8_u32) {
         let broker = BrokerId(broker);
         let mut after = before.clone();
-        if after.empty(broker).is_ok() {
-            check_sound(&before, &after);
+        if after.evacuate(broker).is_ok() {
+            check_valid(&before, &after);
             let holds = |layout: &Layout| {
-                let placed = layout.partitions.iter();
-                placed.filter(|placed| placed.replicas.contains(&broker)).count()
+                let entry = layout.partitions.iter();
+                entry.filter(|entry| entry.replicas.contains(&broker)).count()
             };
             prop_assert_eq!((holds(&after), moved(&before, &after)), (0, holds(&before)));
         }

@@ -6,7 +6,7 @@ use super::message::{Body, Message};
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct Contact {
     /// Local arrival time of the peer's last message.
-    heard_ms: Option<u64>,
+    received_ms: Option<u64>,
     /// Send time of that message, by the peer's clock.
     last_sent_ms: u64,
     /// Local arrival time of the peer's last response. Unlike a request, a response proves that the
@@ -24,21 +24,24 @@ pub(super) struct Contact {
 impl Contact {
     /// Records an incoming message. An echo from a later term does not count, since that peer may
     /// already follow another leader.
-    pub(super) fn heard(&mut self, now_ms: u64, term: u64, message: &Message) {
-        self.heard_ms = Some(now_ms);
+    pub(super) fn record_message(&mut self, now_ms: u64, term: u64, message: &Message) {
+        self.received_ms = Some(now_ms);
         self.last_sent_ms = message.sent_ms;
-        if matches!(message.body, Body::Appended { .. } | Body::Vote { .. }) {
+        if matches!(
+            message.body,
+            Body::AppendResponse { .. } | Body::Vote { .. }
+        ) {
             self.responded_ms = Some(now_ms);
             self.response_sent_ms = message.sent_ms;
         }
         // An echo of an earlier process's message may be ahead of this process's clock.
-        let counts = message.term <= term && (1..=now_ms).contains(&message.echo_ms);
-        self.echo_ms = counts.then_some(message.echo_ms);
+        let is_valid = message.term <= term && (1..=now_ms).contains(&message.echo_ms);
+        self.echo_ms = is_valid.then_some(message.echo_ms);
         self.confirmed_ms = self.confirmed_ms.max(self.echo_ms);
     }
 
-    pub(super) fn heard_ms(&self) -> Option<u64> {
-        self.heard_ms
+    pub(super) fn received_ms(&self) -> Option<u64> {
+        self.received_ms
     }
 
     pub(super) fn responded_ms(&self) -> Option<u64> {
@@ -49,8 +52,12 @@ impl Contact {
     /// nothing else delays fencing.
     pub(super) fn echo_for(&self, body: &Body) -> u64 {
         match body {
-            Body::AskVote { .. } | Body::Vote { .. } | Body::Appended { .. } => self.last_sent_ms,
-            Body::Append { .. } | Body::Install(_) | Body::TimeoutNow => self.response_sent_ms,
+            Body::RequestVote { .. } | Body::Vote { .. } | Body::AppendResponse { .. } => {
+                self.last_sent_ms
+            }
+            Body::Append { .. } | Body::InstallSnapshot(_) | Body::TimeoutNow => {
+                self.response_sent_ms
+            }
         }
     }
 

@@ -32,7 +32,7 @@ pub(super) struct Entry {
 /// The content of an entry.
 pub(super) enum Payload {
     /// The no-op entry that a new leader appends.
-    Begin,
+    Noop,
     /// A membership change, effective from this entry on.
     Voters(Voters),
     /// A command in its persisted form.
@@ -40,28 +40,28 @@ pub(super) enum Payload {
 }
 
 impl Entry {
-    /// Creates the entry at `at`, chained to `previous_checksum`.
-    pub(super) fn new(at: Position, before: u32, payload: Payload) -> Entry {
+    /// Creates the entry at `position`, chained to `previous_checksum`.
+    pub(super) fn new(position: Position, previous_checksum: u32, payload: Payload) -> Entry {
         let (command, voters) = match payload {
-            Payload::Begin => (None, None),
+            Payload::Noop => (None, None),
             Payload::Voters(voters) => (None, Some(pb::Voters::from(&voters))),
             Payload::Command(command) => (Some(command), None),
         };
         let payload = Bytes::from(pb::EntryPayload { command, voters }.encode_to_vec());
         Entry {
-            term: at.term,
-            checksum: checksum(at, before, &payload),
+            term: position.term,
+            checksum: checksum(position, previous_checksum, &payload),
             payload,
         }
     }
 
     /// Whether the entry's checksum matches this index and `previous_checksum`.
-    pub(super) fn follows(&self, index: u64, before: u32) -> bool {
-        let at = Position {
+    pub(super) fn follows(&self, index: u64, previous_checksum: u32) -> bool {
+        let position = Position {
             term: self.term,
             index,
         };
-        self.checksum == checksum(at, before, &self.payload)
+        self.checksum == checksum(position, previous_checksum, &self.payload)
     }
 
     pub(super) fn size_bytes(&self) -> usize {
@@ -72,7 +72,7 @@ impl Entry {
     pub(super) fn command(&self) -> Result<Option<Command>, MetadataError> {
         let command = self.read()?.command;
         let command = command.map(|command| decode_command(&command)).transpose();
-        command.map_err(unread)
+        command.map_err(decode_error)
     }
 
     /// Decodes the new voters, if the entry is a membership change.
@@ -81,22 +81,22 @@ impl Entry {
     }
 
     fn read(&self) -> Result<pb::EntryPayload, MetadataError> {
-        pb::EntryPayload::decode(self.payload.clone()).map_err(|error| unread(error.into()))
+        pb::EntryPayload::decode(self.payload.clone()).map_err(|error| decode_error(error.into()))
     }
 }
 
 /// Converts the failure to decode an entry whose checksum is valid.
-pub(super) fn unread(error: WireError) -> MetadataError {
+pub(super) fn decode_error(error: WireError) -> MetadataError {
     match error {
         WireError::Newer { what, found, known } => newer(what, found, known),
         WireError::Malformed(detail) => unreadable(&detail),
     }
 }
 
-fn checksum(at: Position, before: u32, payload: &[u8]) -> u32 {
-    let crc = crc32c(&before.to_le_bytes());
-    let crc = crc32c_append(crc, &at.index.to_le_bytes());
-    let crc = crc32c_append(crc, &at.term.to_le_bytes());
+fn checksum(position: Position, previous_checksum: u32, payload: &[u8]) -> u32 {
+    let crc = crc32c(&previous_checksum.to_le_bytes());
+    let crc = crc32c_append(crc, &position.index.to_le_bytes());
+    let crc = crc32c_append(crc, &position.term.to_le_bytes());
     crc32c_append(crc, payload)
 }
 

@@ -16,27 +16,27 @@ const POSITION: Position = Position {
 
 fn voters() -> Voters {
     Voters {
-        present: [1, 2, 3].map(BrokerId).into(),
-        former: [1, 4].map(BrokerId).into(),
+        current: [1, 2, 3].map(BrokerId).into(),
+        outgoing: [1, 4].map(BrokerId).into(),
     }
 }
 
 fn entries() -> [Entry; 3] {
     let command = Payload::Command(Bytes::from_static(b"command"));
-    [command, Payload::Voters(voters()), Payload::Begin]
+    [command, Payload::Voters(voters()), Payload::Noop]
         .map(|payload| Entry::new(POSITION, 77, payload))
 }
 
 #[test]
 fn messages_keep_their_bytes() {
-    let vote_request = |pre_vote: bool| Body::AskVote {
+    let vote_request = |pre_vote: bool| Body::RequestVote {
         last: POSITION,
-        is_trial: pre_vote,
+        is_pre_vote: pre_vote,
         is_transfer: !pre_vote,
     };
     let vote_response = |granted: bool| Body::Vote {
         is_granted: granted,
-        is_trial: !granted,
+        is_pre_vote: !granted,
     };
     let bodies = [
         vote_request(true),
@@ -48,15 +48,15 @@ fn messages_keep_their_bytes() {
             entries: entries().into(),
             committed: 299,
         },
-        Body::Install(Snapshot {
+        Body::InstallSnapshot(Snapshot {
             last: POSITION,
             checksum: 77,
             voters: voters(),
             image: Bytes::from_static(b"image"),
         }),
-        Body::Appended {
-            has: 298,
-            is_refused: true,
+        Body::AppendResponse {
+            match_index: 298,
+            is_rejected: true,
         },
         Body::TimeoutNow,
     ];

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use headwater_log::Disk;
 use prost::Message as _;
 
-use super::entry::{Entry, Payload, Position, unread};
+use super::entry::{Entry, Payload, Position, decode_error};
 use super::message::Snapshot;
 use super::voters::Voters;
 use crate::ids::BrokerId;
@@ -37,7 +37,7 @@ impl Log {
         let opened = EntryLog::open(disk, read)?;
         let (file, (snapshot, entries)) =
             opened.ok_or_else(|| unreadable("there is no log of several brokers"))?;
-        let image = decode_image(&snapshot.image).map_err(unread)?;
+        let image = decode_image(&snapshot.image).map_err(decode_error)?;
         let mut log = Log::new(file, &snapshot);
         for (index, entry) in (snapshot.last.index + 1..).zip(entries) {
             if !entry.follows(index, log.last_checksum()) {
@@ -45,7 +45,7 @@ impl Log {
                     "an entry's checksum does not continue the one before",
                 ));
             }
-            log.take(entry)?;
+            log.push_entry(entry)?;
         }
         log.saved = log.entries.len();
         log.in_file = log.saved;
@@ -96,12 +96,12 @@ impl Log {
     }
 
     /// Converts a log index to an index into `entries`.
-    fn place(&self, index: u64) -> Option<usize> {
+    fn slot(&self, index: u64) -> Option<usize> {
         usize::try_from(index.checked_sub(self.start.index + 1)?).ok()
     }
 
     pub(super) fn entry(&self, index: u64) -> Option<&Entry> {
-        self.entries.get(self.place(index)?)
+        self.entries.get(self.slot(index)?)
     }
 
     /// Returns the position with this index, or `None` if it is before the snapshot or after the
@@ -116,14 +116,14 @@ impl Log {
 
     /// Returns entries from `index` on, up to `bytes_max`, but at least one if any exists.
     pub(super) fn entries_from(&self, index: u64, bytes_max: usize) -> Vec<Entry> {
-        let place = self.place(index).unwrap_or(usize::MAX);
+        let slot = self.slot(index).unwrap_or(usize::MAX);
         let mut bytes = 0;
         let fits = |entry: &&Entry| {
             let is_first = bytes == 0;
             bytes += entry.size_bytes() + 1;
             is_first || bytes <= bytes_max
         };
-        let entries = self.entries.get(place..).unwrap_or_default();
+        let entries = self.entries.get(slot..).unwrap_or_default();
         entries.iter().take_while(fits).cloned().collect()
     }
 
@@ -145,23 +145,23 @@ impl Log {
 
     /// Appends an entry as leader.
     pub(super) fn push(&mut self, term: u64, payload: Payload) -> Position {
-        let at = Position {
+        let position = Position {
             term,
             index: self.last().index + 1,
         };
         if let Payload::Voters(voters) = &payload {
-            self.voters.push((at.index, voters.clone()));
+            self.voters.push((position.index, voters.clone()));
         }
-        let entry = Entry::new(at, self.last_checksum(), payload);
+        let entry = Entry::new(position, self.last_checksum(), payload);
         self.entries.push(entry);
-        at
+        position
     }
 
     /// Returns the first index at which `entries`, which follow `previous`, conflict with this log.
-    pub(super) fn parting(&self, previous: Position, entries: &[Entry]) -> Option<u64> {
+    pub(super) fn find_conflict(&self, previous: Position, entries: &[Entry]) -> Option<u64> {
         let differs = |(index, entry): &(u64, &Entry)| {
-            let known = self.entry(*index);
-            known.is_some_and(|known| known.term != entry.term)
+            let local = self.entry(*index);
+            local.is_some_and(|local| local.term != entry.term)
         };
         let mut numbered = (previous.index + 1..).zip(entries);
         numbered.find(differs).map(|(index, _)| index)
@@ -170,26 +170,26 @@ impl Log {
     /// Appends the leader's entries after `previous`, which must be in this log. A conflicting
     /// entry and all after it are truncated. Returns `false` at the first entry with a wrong
     /// checksum, dropping it and the rest.
-    pub(super) fn take_from(
+    pub(super) fn append_from_leader(
         &mut self,
         previous: Position,
         entries: Vec<Entry>,
     ) -> Result<bool, MetadataError> {
         for (index, entry) in (previous.index + 1..).zip(entries) {
             match self.position(index) {
-                Some(known) if known.term == entry.term => continue,
-                Some(_) => self.cut(index),
+                Some(local) if local.term == entry.term => continue,
+                Some(_) => self.truncate_from(index),
                 None => {}
             }
             if !entry.follows(index, self.last_checksum()) {
                 return Ok(false);
             }
-            self.take(entry)?;
+            self.push_entry(entry)?;
         }
         Ok(true)
     }
 
-    fn take(&mut self, entry: Entry) -> Result<(), MetadataError> {
+    fn push_entry(&mut self, entry: Entry) -> Result<(), MetadataError> {
         let index = self.last().index + 1;
         if let Some(voters) = entry.voters()? {
             self.voters.push((index, voters));
@@ -199,10 +199,10 @@ impl Log {
     }
 
     /// Removes the entries from `index` on.
-    fn cut(&mut self, index: u64) {
-        let place = self.place(index).expect("the entry is in the log");
-        self.entries.truncate(place);
-        self.saved = self.saved.min(place);
+    fn truncate_from(&mut self, index: u64) {
+        let slot = self.slot(index).expect("the entry is in the log");
+        self.entries.truncate(slot);
+        self.saved = self.saved.min(slot);
         self.voters.retain(|(since, _)| *since < index);
     }
 
@@ -230,8 +230,8 @@ impl Log {
 
     /// Builds a snapshot at `applied`, for a follower that needs compacted entries.
     pub(super) fn snapshot(&self, applied: u64, image: &Image) -> Snapshot {
-        let known = |(since, _): &&(u64, Voters)| *since <= applied;
-        let voters = self.voters.iter().rev().find(known);
+        let is_applied = |(since, _): &&(u64, Voters)| *since <= applied;
+        let voters = self.voters.iter().rev().find(is_applied);
         let entry = self.entry(applied);
         Snapshot {
             last: self
@@ -244,22 +244,25 @@ impl Log {
     }
 
     /// Replaces the applied entries with a snapshot once the log is large enough.
-    pub(super) fn compact_if_long(
+    pub(super) fn compact_if_needed(
         &mut self,
         applied: u64,
         image: &Image,
     ) -> Result<(), MetadataError> {
-        if !self.file.is_long() || applied == self.start.index || self.saved < self.entries.len() {
+        if !self.file.needs_compaction()
+            || applied == self.start.index
+            || self.saved < self.entries.len()
+        {
             return Ok(());
         }
         let snapshot = self.snapshot(applied, image);
-        let kept = self
-            .place(applied + 1)
+        let first_retained = self
+            .slot(applied + 1)
             .expect("the applied index is after the snapshot");
         let bytes = pb::Snapshot::from(&snapshot).encode_to_vec();
-        let frames = self.frames(kept);
+        let frames = self.frames(first_retained);
         if self.file.compact(applied, &bytes, &frames)? {
-            self.entries.drain(..kept);
+            self.entries.drain(..first_retained);
             self.start = snapshot.last;
             self.start_checksum = snapshot.checksum;
             self.saved = self.entries.len();
@@ -271,7 +274,7 @@ impl Log {
     }
 
     #[cfg(test)]
-    pub(super) fn compact_from(&mut self, bytes: u64) {
+    pub(super) fn set_compaction_threshold(&mut self, bytes: u64) {
         self.file.compact_bytes = bytes;
     }
 
@@ -289,10 +292,10 @@ impl Log {
 
 /// Replaces a standalone broker's log with a Raft log, whose indexes continue from the last
 /// revision.
-pub(super) fn found(
+pub(super) fn bootstrap(
     file: &mut EntryLog,
     image: &Image,
-    own: BrokerId,
+    id: BrokerId,
 ) -> Result<(), MetadataError> {
     let snapshot = Snapshot {
         last: Position {
@@ -300,7 +303,7 @@ pub(super) fn found(
             index: image.revision().0,
         },
         checksum: 0,
-        voters: Voters::alone(own),
+        voters: Voters::single(id),
         image: encode_image(image).into(),
     };
     replace(file, &snapshot)

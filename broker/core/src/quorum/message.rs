@@ -25,14 +25,14 @@ pub struct Message {
 #[derive(Clone, Debug)]
 pub(super) enum Body {
     /// Requests a vote. A pre-vote only checks whether the sender would win.
-    AskVote {
+    RequestVote {
         last: Position,
-        is_trial: bool,
+        is_pre_vote: bool,
         /// The leader requested this election, so voters that still hear from it vote too.
         is_transfer: bool,
     },
     /// The response to a vote request.
-    Vote { is_granted: bool, is_trial: bool },
+    Vote { is_granted: bool, is_pre_vote: bool },
     /// AppendEntries: the entries after `previous`, or none for a heartbeat.
     Append {
         previous: Position,
@@ -41,10 +41,10 @@ pub(super) enum Body {
         committed: u64,
     },
     /// InstallSnapshot: replaces entries that the leader has compacted.
-    Install(Snapshot),
+    InstallSnapshot(Snapshot),
     /// The response to an append or snapshot. The sender's log matches the leader's up to
-    /// `match_index`. If `is_refused`, the entries were not appended.
-    Appended { has: u64, is_refused: bool },
+    /// `match_index`. If `is_rejected`, the entries were not appended.
+    AppendResponse { match_index: u64, is_rejected: bool },
     /// The leader asks the receiver to campaign at once. Only for brokers that support feature level 7.
     TimeoutNow,
 }
@@ -62,22 +62,22 @@ impl Message {
     /// Encodes the message for the network.
     pub fn encode(&self) -> Vec<u8> {
         let kind = match &self.body {
-            Body::AskVote {
+            Body::RequestVote {
                 last,
-                is_trial,
+                is_pre_vote,
                 is_transfer,
             } => Kind::VoteRequest(pb::VoteRequest {
                 last_log_term: last.term,
                 last_log_index: last.index,
-                pre_vote: *is_trial,
+                pre_vote: *is_pre_vote,
                 leadership_transfer: *is_transfer,
             }),
             Body::Vote {
                 is_granted,
-                is_trial,
+                is_pre_vote,
             } => Kind::VoteResponse(pb::VoteResponse {
                 granted: *is_granted,
-                pre_vote: *is_trial,
+                pre_vote: *is_pre_vote,
             }),
             Body::Append {
                 previous,
@@ -90,10 +90,13 @@ impl Message {
                 commit_index: *committed,
             }),
             Body::TimeoutNow => Kind::TimeoutNow(pb::TimeoutNow {}),
-            Body::Install(snapshot) => Kind::InstallSnapshot(snapshot.into()),
-            Body::Appended { has, is_refused } => Kind::AppendResponse(pb::AppendResponse {
-                match_index: *has,
-                rejected: *is_refused,
+            Body::InstallSnapshot(snapshot) => Kind::InstallSnapshot(snapshot.into()),
+            Body::AppendResponse {
+                match_index,
+                is_rejected,
+            } => Kind::AppendResponse(pb::AppendResponse {
+                match_index: *match_index,
+                rejected: *is_rejected,
             }),
         };
         let envelope = pb::RaftMessage {
@@ -112,17 +115,17 @@ impl Message {
             WireError::Malformed("a quorum message has an unknown kind".to_owned())
         })?;
         let body = match kind {
-            Kind::VoteRequest(ask) => Body::AskVote {
+            Kind::VoteRequest(request) => Body::RequestVote {
                 last: Position {
-                    term: ask.last_log_term,
-                    index: ask.last_log_index,
+                    term: request.last_log_term,
+                    index: request.last_log_index,
                 },
-                is_trial: ask.pre_vote,
-                is_transfer: ask.leadership_transfer,
+                is_pre_vote: request.pre_vote,
+                is_transfer: request.leadership_transfer,
             },
             Kind::VoteResponse(vote) => Body::Vote {
                 is_granted: vote.granted,
-                is_trial: vote.pre_vote,
+                is_pre_vote: vote.pre_vote,
             },
             Kind::AppendRequest(append) => Body::Append {
                 previous: Position {
@@ -133,10 +136,10 @@ impl Message {
                 committed: append.commit_index,
             },
             Kind::TimeoutNow(pb::TimeoutNow {}) => Body::TimeoutNow,
-            Kind::InstallSnapshot(snapshot) => Body::Install(snapshot.into()),
-            Kind::AppendResponse(response) => Body::Appended {
-                has: response.match_index,
-                is_refused: response.rejected,
+            Kind::InstallSnapshot(snapshot) => Body::InstallSnapshot(snapshot.into()),
+            Kind::AppendResponse(response) => Body::AppendResponse {
+                match_index: response.match_index,
+                is_rejected: response.rejected,
             },
         };
         Ok(Message {

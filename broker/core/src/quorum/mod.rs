@@ -15,7 +15,7 @@
 //! leader promotes them, from one voter straight to three and from three to five: two voters would
 //! be less available than one.
 //!
-//! A [`Quorum`] changes only inside [`Quorum::turn`], which syncs votes, terms and entries before
+//! A [`Quorum`] changes only inside [`Quorum::step`], which syncs votes, terms and entries before
 //! it returns its outputs. Every message carries its send time and echoes that of the peer's latest
 //! message, so each broker knows the latest time at which the quorum certainly heard from it
 //! ([`Status::confirmed_ms`]).
@@ -23,22 +23,22 @@
 //! `docs/format/metadata.md` describes the files. `tests/` runs a cluster on faulty disks and
 //! networks.
 
-mod ballot;
 mod contact;
+mod election;
 mod entry;
-mod follow;
+mod follower;
 #[cfg(test)]
 mod golden;
-mod lead;
+mod hard_state;
+mod leader;
 mod log;
+mod maintenance;
 mod message;
 mod rejoin;
-mod stand;
 mod survivor;
 #[cfg(test)]
 mod tests;
 mod transfer;
-mod upkeep;
 mod voters;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,22 +46,22 @@ use std::sync::Arc;
 
 use headwater_log::Disk;
 
-use self::ballot::Ballot;
 use self::contact::Contact;
+use self::election::Candidate;
 pub use self::entry::Position;
-use self::entry::{Payload, unread};
-use self::lead::Leading;
-pub use self::lead::Progress;
+use self::entry::{Payload, decode_error};
+use self::hard_state::HardState;
+use self::leader::LeaderState;
+pub use self::leader::Progress;
 use self::log::Log;
 use self::message::Body;
 pub use self::message::Message;
 use self::rejoin::Rejoin;
-use self::stand::Candidate;
 pub use self::survivor::Survivor;
 pub use self::voters::Voters;
 use crate::ids::BrokerId;
 use crate::metadata::{
-    Applied, Command, EncodedCommand, Image, LocalBackend, MetadataError, Refused, decode_image,
+    Applied, Command, EncodedCommand, Image, LocalBackend, MetadataError, Rejected, decode_image,
 };
 use crate::replica::Ticket;
 
@@ -83,9 +83,9 @@ pub enum Input {
 pub enum Output {
     /// Sends a message to another broker, best effort.
     Send { to: BrokerId, message: Message },
-    /// The command was appended to the log. It takes effect only if [`Output::Decided`] reports
+    /// The command was appended to the log. It takes effect only if [`Output::Committed`] reports
     /// exactly this position.
-    Placed { ticket: Ticket, at: Position },
+    Appended { ticket: Ticket, position: Position },
     /// The proposal was dropped, because this broker is not the leader.
     NotLeader {
         ticket: Ticket,
@@ -93,10 +93,10 @@ pub enum Output {
         leader: Option<BrokerId>,
     },
     /// An entry is committed. Any proposal of a lower term at this index or after it is lost.
-    Decided {
-        at: Position,
+    Committed {
+        position: Position,
         /// The command's result, or `None` if the entry is not a command.
-        result: Option<Result<Applied, Refused>>,
+        result: Option<Result<Applied, Rejected>>,
     },
 }
 
@@ -124,16 +124,16 @@ pub struct Status {
     /// `confirmed_ms` while this broker may act on its leaderships; see [`lease`](crate::lease).
     pub lease_ms: Option<u64>,
     /// The image contains everything committed before this monotonic time.
-    pub informed_ms: Option<u64>,
+    pub fresh_as_of_ms: Option<u64>,
     /// Progress of every current or former voter. Empty unless this broker is the leader.
     pub progress: BTreeMap<BrokerId, Progress>,
 }
 
 /// One broker's Raft node.
 pub struct Quorum {
-    own: BrokerId,
+    id: BrokerId,
     log: Log,
-    ballot: Ballot,
+    hard_state: HardState,
     image: Arc<Image>,
     /// Index of the last entry applied to the image.
     applied: u64,
@@ -144,13 +144,13 @@ pub struct Quorum {
     /// The most recent known leader.
     former_leader: Option<BrokerId>,
     /// Start of the election timer: the last message from the leader, or the last vote granted.
-    calm_since_ms: u64,
+    election_timer_start_ms: u64,
     /// The current randomized election timeout.
-    patience_ms: u64,
+    election_timeout_ms: u64,
     contacts: BTreeMap<BrokerId, Contact>,
     /// Local send time of the latest message that the leader echoed while this broker had caught up
     /// with its commit index.
-    followed_ms: Option<u64>,
+    caught_up_ms: Option<u64>,
     /// Set until the broker has caught up after damage to its log or vote.
     rejoin: Option<Rejoin>,
     /// The newest confirmation under any leader, which bridges elections.
@@ -165,7 +165,7 @@ pub struct Quorum {
 enum Role {
     Follower,
     Candidate(Candidate),
-    Leader(Leading),
+    Leader(LeaderState),
 }
 
 impl Quorum {
@@ -173,48 +173,48 @@ impl Quorum {
     ///
     /// # Errors
     /// [`MetadataError::Damaged`] if an acknowledged entry or vote cannot be read.
-    pub fn open(disk: Arc<dyn Disk>, own: BrokerId) -> Result<Quorum, MetadataError> {
+    pub fn open(disk: Arc<dyn Disk>, id: BrokerId) -> Result<Quorum, MetadataError> {
         let (log, image) = Log::open(disk.clone())?;
-        let ballot = Ballot::open(disk.as_ref())?;
-        Ok(Quorum::new(own, log, ballot, image))
+        let hard_state = HardState::open(disk.as_ref())?;
+        Ok(Quorum::new(id, log, hard_state, image))
     }
 
     /// Starts with an empty data directory. The leader sends all state.
-    pub fn join(disk: Arc<dyn Disk>, own: BrokerId) -> Result<Quorum, MetadataError> {
+    pub fn join(disk: Arc<dyn Disk>, id: BrokerId) -> Result<Quorum, MetadataError> {
         let image = Image::default();
-        let ballot = Ballot::create(disk.as_ref())?;
+        let hard_state = HardState::create(disk.as_ref())?;
         let log = Log::create(disk, &image)?;
-        Ok(Quorum::new(own, log, ballot, image))
+        Ok(Quorum::new(id, log, hard_state, image))
     }
 
     /// Converts a standalone broker's metadata into a quorum with that broker as its only voter.
     /// Older versions can no longer open the data directory.
-    pub fn found(
+    pub fn bootstrap(
         disk: Arc<dyn Disk>,
-        alone: &mut LocalBackend,
-        own: BrokerId,
+        standalone: &mut LocalBackend,
+        id: BrokerId,
     ) -> Result<Quorum, MetadataError> {
-        Ballot::create(disk.as_ref())?;
-        let (file, image) = alone.parts();
-        log::found(file, image, own)?;
-        Quorum::open(disk, own)
+        HardState::create(disk.as_ref())?;
+        let (file, image) = standalone.parts();
+        log::bootstrap(file, image, id)?;
+        Quorum::open(disk, id)
     }
 
-    fn new(own: BrokerId, log: Log, ballot: Ballot, image: Image) -> Quorum {
+    fn new(id: BrokerId, log: Log, hard_state: HardState, image: Image) -> Quorum {
         let start = log.start().index;
         Quorum {
-            own,
-            ballot,
+            id,
+            hard_state,
             image: Arc::new(image),
             applied: start,
             committed: start,
             role: Role::Follower,
             leader: None,
             former_leader: None,
-            calm_since_ms: 0,
-            patience_ms: 0,
+            election_timer_start_ms: 0,
+            election_timeout_ms: 0,
             contacts: BTreeMap::new(),
-            followed_ms: None,
+            caught_up_ms: None,
             rejoin: None,
             last_confirmed_ms: None,
             lease_ms: None,
@@ -247,13 +247,13 @@ impl Quorum {
 
     pub fn status(&self, context: &Context) -> Status {
         Status {
-            term: self.ballot.term(),
+            term: self.hard_state.term(),
             leader: self.leader,
             voters: self.log.voters().clone(),
             applied: self.applied,
             confirmed_ms: self.session_ms(context),
             lease_ms: self.lease_ms,
-            informed_ms: self.informed_ms(context),
+            fresh_as_of_ms: self.fresh_as_of_ms(context),
             progress: self.progress(context),
         }
     }
@@ -263,13 +263,13 @@ impl Quorum {
     /// # Errors
     /// Fails on a disk error, without outputs. If the disk is full, the next step retries;
     /// otherwise the broker must stop.
-    pub fn turn(
+    pub fn step(
         &mut self,
         context: &Context,
         inputs: impl IntoIterator<Item = Input>,
     ) -> Result<Vec<Output>, MetadataError> {
-        if self.patience_ms == 0 {
-            self.calm(context);
+        if self.election_timeout_ms == 0 {
+            self.reset_election_timer(context);
         }
         for input in inputs {
             match input {
@@ -278,15 +278,15 @@ impl Quorum {
             }
         }
         match &self.role {
-            Role::Leader(_) => self.keep_up(context),
-            Role::Follower | Role::Candidate(_) => self.stand_if_due(context),
+            Role::Leader(_) => self.maintain_leadership(context),
+            Role::Follower | Role::Candidate(_) => self.campaign_if_due(context),
         }
-        self.ballot.save()?;
+        self.hard_state.save()?;
         self.log.save()?;
-        self.commit();
+        self.advance_commit_index();
         self.apply()?;
         self.finish_rejoin()?;
-        self.spread(context);
+        self.replicate(context);
         self.send_timeout_now(context);
         self.last_confirmed_ms = self.last_confirmed_ms.max(self.confirmed_ms(context));
         self.renew_lease(context);
@@ -297,15 +297,15 @@ impl Quorum {
         self.outputs.push(match &self.role {
             // Accept nothing during a transfer, or the target could never catch up. The proposer
             // retries.
-            Role::Leader(leading) if leading.transfer.is_some() => Output::NotLeader {
+            Role::Leader(leader_state) if leader_state.transfer.is_some() => Output::NotLeader {
                 ticket,
                 leader: None,
             },
-            Role::Leader(_) => Output::Placed {
+            Role::Leader(_) => Output::Appended {
                 ticket,
-                at: self
+                position: self
                     .log
-                    .push(self.ballot.term(), Payload::Command(command.into())),
+                    .push(self.hard_state.term(), Payload::Command(command.into())),
             },
             Role::Follower | Role::Candidate(_) => Output::NotLeader {
                 ticket,
@@ -322,51 +322,53 @@ impl Quorum {
     ) -> Result<(), MetadataError> {
         // Ignore retired brokers: those dropped by a recovery can elect a leader among themselves.
         // A decommissioned one only sends acknowledgements.
-        let is_acknowledgement =
-            matches!(message.body, Body::Appended { .. }) && message.term <= self.ballot.term();
-        if self.image.is_retired(from) && !self.log.voters().has(from) && !is_acknowledgement {
+        let is_acknowledgement = matches!(message.body, Body::AppendResponse { .. })
+            && message.term <= self.hard_state.term();
+        if self.image.is_retired(from) && !self.log.voters().contains(from) && !is_acknowledgement {
             return Ok(());
         }
-        self.contacts
-            .entry(from)
-            .or_default()
-            .heard(context.now_ms, self.ballot.term(), &message);
+        self.contacts.entry(from).or_default().record_message(
+            context.now_ms,
+            self.hard_state.term(),
+            &message,
+        );
         let Message { term, body, .. } = message;
         match body {
-            Body::AskVote {
+            Body::RequestVote {
                 last,
-                is_trial,
+                is_pre_vote,
                 is_transfer,
             } => {
                 if is_transfer || !self.has_live_leader(context) {
-                    self.asked_for_vote(context, from, term, last, is_trial);
+                    self.handle_vote_request(context, from, term, last, is_pre_vote);
                 }
             }
             Body::TimeoutNow => self.receive_timeout_now(context, from, term),
             Body::Vote {
                 is_granted,
-                is_trial,
-            } => self.voted(context, from, term, is_granted, is_trial),
+                is_pre_vote,
+            } => self.handle_vote_response(context, from, term, is_granted, is_pre_vote),
             Body::Append {
                 previous,
                 entries,
                 committed,
             } => {
-                if self.is_led_by(context, from, term) {
-                    self.append(context, from, previous, entries, committed)?;
+                if self.accept_leader(context, from, term) {
+                    self.handle_append(context, from, previous, entries, committed)?;
                 }
             }
-            Body::Install(snapshot) => {
-                let image = decode_image(&snapshot.image).map_err(unread)?;
+            Body::InstallSnapshot(snapshot) => {
+                let image = decode_image(&snapshot.image).map_err(decode_error)?;
                 if self.is_foreign(&image) {
                     tracing::error!(%from, "refused the image of another cluster");
-                } else if self.is_led_by(context, from, term) {
-                    self.install(context, from, &snapshot, image)?;
+                } else if self.accept_leader(context, from, term) {
+                    self.handle_install_snapshot(context, from, &snapshot, image)?;
                 }
             }
-            Body::Appended { has, is_refused } => {
-                self.appended(context, from, term, has, is_refused)
-            }
+            Body::AppendResponse {
+                match_index,
+                is_rejected,
+            } => self.handle_append_response(context, from, term, match_index, is_rejected),
         }
         Ok(())
     }
@@ -379,7 +381,7 @@ impl Quorum {
                 .log
                 .entry(index)
                 .expect("committed entries are in the log");
-            let at = Position {
+            let position = Position {
                 term: entry.term,
                 index,
             };
@@ -387,20 +389,20 @@ impl Quorum {
                 Some(command) => Some(Arc::make_mut(&mut self.image).apply(&command)),
                 None => None,
             };
-            self.outputs.push(Output::Decided { at, result });
+            self.outputs.push(Output::Committed { position, result });
             self.applied = index;
         }
-        self.log.compact_if_long(self.applied, &self.image)
+        self.log.compact_if_needed(self.applied, &self.image)
     }
 
     /// Advances to a later term, with no vote cast yet.
-    fn enter(&mut self, context: &Context, term: u64) {
-        self.ballot.enter(term);
-        self.follow(None);
-        self.calm(context);
+    fn enter_term(&mut self, context: &Context, term: u64) {
+        self.hard_state.enter_term(term);
+        self.become_follower(None);
+        self.reset_election_timer(context);
     }
 
-    fn follow(&mut self, leader: Option<BrokerId>) {
+    fn become_follower(&mut self, leader: Option<BrokerId>) {
         self.role = Role::Follower;
         self.leader = leader;
         self.former_leader = leader.or(self.former_leader);

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use headwater_log::Disk;
 
-use super::ballot::{self, Ballot};
+use super::hard_state::{self, HardState};
 use super::log::Log;
 use super::{Quorum, Voters};
 use crate::ids::{BrokerId, IncarnationId};
@@ -29,14 +29,14 @@ pub(super) struct Rejoin {
 impl Quorum {
     /// Whether a data directory has files that only a member of a quorum writes.
     pub fn has_files(disk: &dyn Disk) -> Result<bool, MetadataError> {
-        Ok(exists(disk, ballot::FILE)? || exists(disk, MARKER)?)
+        Ok(exists(disk, hard_state::FILE)? || exists(disk, MARKER)?)
     }
 
     /// As [`Quorum::open`], but renames a damaged log or vote to `*.damaged` and rejoins. The caller must then register
     /// `incarnation`. Also returns a description of each damaged file.
     pub fn open_or_rejoin(
         disk: Arc<dyn Disk>,
-        own: BrokerId,
+        id: BrokerId,
         incarnation: IncarnationId,
     ) -> Result<(Quorum, Vec<String>), MetadataError> {
         let mut damage = Vec::new();
@@ -45,29 +45,29 @@ impl Quorum {
             Err(error) => {
                 damage.push(describe(error)?);
                 write_marker(&*disk)?;
-                set_aside(&*disk, LOG)?;
+                quarantine(&*disk, LOG)?;
                 let image = Image::default();
                 (Log::create(disk.clone(), &image)?, image)
             }
         };
-        let mut ballot = match Ballot::open(&*disk) {
-            Ok(ballot) => ballot,
+        let mut hard_state = match HardState::open(&*disk) {
+            Ok(hard_state) => hard_state,
             Err(error) => {
                 damage.push(describe(error)?);
                 // A sole voter has no competitor, and no other broker could commit its registration.
-                if *log.voters() != Voters::alone(own) {
+                if *log.voters() != Voters::single(id) {
                     write_marker(&*disk)?;
                 }
-                set_aside(&*disk, ballot::FILE)?;
-                let ballot = Ballot::create(&*disk)?;
+                quarantine(&*disk, hard_state::FILE)?;
+                let hard_state = HardState::create(&*disk)?;
                 sync_dir(&*disk)?;
-                ballot
+                hard_state
             }
         };
-        if log.last().term > ballot.term() {
-            ballot.enter(log.last().term);
+        if log.last().term > hard_state.term() {
+            hard_state.enter_term(log.last().term);
         }
-        let mut quorum = Quorum::new(own, log, ballot, image);
+        let mut quorum = Quorum::new(id, log, hard_state, image);
         quorum.rejoin = exists(&*disk, MARKER)?.then_some(Rejoin { disk, incarnation });
         Ok((quorum, damage))
     }
@@ -76,10 +76,10 @@ impl Quorum {
         let (Some(rejoin), Some(leader)) = (&self.rejoin, self.leader) else {
             return Ok(());
         };
-        let registered = self.image.broker(self.own).map(|own| own.incarnation);
+        let registered = self.image.broker(self.id).map(|broker| broker.incarnation);
         if registered == Some(rejoin.incarnation) {
-            self.ballot.give(leader);
-            self.ballot.save()?;
+            self.hard_state.try_vote(leader);
+            self.hard_state.save()?;
             remove_marker(&*rejoin.disk)?;
             self.rejoin = None;
         }
@@ -134,7 +134,7 @@ pub(super) fn remove_marker(disk: &dyn Disk) -> Result<(), MetadataError> {
     sync_dir(disk)
 }
 
-fn set_aside(disk: &dyn Disk, file: &str) -> Result<(), MetadataError> {
+fn quarantine(disk: &dyn Disk, file: &str) -> Result<(), MetadataError> {
     if exists(disk, file)? {
         let path = Path::new(file);
         let renamed = disk.rename(path, &path.with_extension("damaged"));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use headwater_log::Disk;
 
-use super::ballot::{self, Ballot};
+use super::hard_state::{self, HardState};
 use super::log::Log;
 use super::message::Snapshot;
 use super::{Position, Voters, rejoin};
@@ -49,17 +49,17 @@ impl Survivor {
     }
 
     /// Makes `id` the only voter, with `image`. Renaming the new log is the commit point.
-    pub fn form_quorum(mut self, own: BrokerId, image: &Image) -> Result<(), MetadataError> {
-        let (vote, _) = MarkFile::open(&*self.disk, Path::new(ballot::FILE))?;
+    pub fn form_quorum(mut self, id: BrokerId, image: &Image) -> Result<(), MetadataError> {
+        let (vote, _) = MarkFile::open(&*self.disk, Path::new(hard_state::FILE))?;
         let term = vote.mark().generation.max(self.last.term) + RECOVERY_GAP;
-        Ballot::create_in_term(&*self.disk, term)?;
+        HardState::create_in_term(&*self.disk, term)?;
         self.log.install(&Snapshot {
             last: Position {
                 term,
                 index: self.last.index + RECOVERY_GAP,
             },
             checksum: 0,
-            voters: Voters::alone(own),
+            voters: Voters::single(id),
             image: encode_image(image).into(),
         })?;
         rejoin::remove_marker(&*self.disk)

@@ -1,8 +1,8 @@
 //! Leadership transfer (section 3.10 of the Raft thesis): the leader stops accepting commands, waits until a voter has its
 //! whole log, and tells that voter to campaign at once.
 
+use super::election::Campaign;
 use super::message::Body;
-use super::stand::Campaign;
 use super::{Context, Quorum, Role};
 use crate::ids::BrokerId;
 use crate::limits::QUORUM_TRANSFER_MS;
@@ -26,66 +26,75 @@ impl Quorum {
     /// Returns the responsive voter with the longest log. Skips fenced ones, which may be stopping
     /// too, and older versions, which cannot decode [`Body::TimeoutNow`].
     fn successor(&self, context: &Context) -> Option<BrokerId> {
-        let Role::Leader(leading) = &self.role else {
+        let Role::Leader(leader_state) = &self.role else {
             return None;
         };
         let is_eligible = |id: &BrokerId| {
             let broker = self.image.broker(*id);
             broker.is_some_and(|it| !it.fenced && it.feature_level_max >= SAFETY_LEVEL)
-                && *id != self.own
+                && *id != self.id
                 && self.is_responsive(context, *id)
         };
-        let failed = leading.failed_transfer.map(|(to, _)| to);
-        let has = |id| leading.followers.get(&id).map(|follower| follower.has);
-        let voters = self.log.voters().present.iter().copied();
+        let failed = leader_state.failed_transfer.map(|(to, _)| to);
+        let match_index = |id| {
+            leader_state
+                .followers
+                .get(&id)
+                .map(|follower| follower.match_index)
+        };
+        let voters = self.log.voters().current.iter().copied();
         voters
             .filter(is_eligible)
-            .max_by_key(|id| (Some(*id) != failed, has(*id)))
+            .max_by_key(|id| (Some(*id) != failed, match_index(*id)))
     }
 
     /// Starts a transfer or times it out, and returns whether one is in progress. After a timeout
     /// the leader accepts commands for the same duration before retrying.
-    pub(super) fn keep_transferring(&mut self, context: &Context) -> bool {
+    pub(super) fn drive_transfer(&mut self, context: &Context) -> bool {
         let successor = self.successor(context);
-        let Role::Leader(leading) = &mut self.role else {
+        let Role::Leader(leader_state) = &mut self.role else {
             return false;
         };
         let now_ms = context.now_ms;
         let has_elapsed = |since_ms: u64| now_ms.saturating_sub(since_ms) >= QUORUM_TRANSFER_MS;
-        if let Some(transfer) = leading.transfer.take_if(|it| has_elapsed(it.since_ms)) {
-            leading.failed_transfer = Some((transfer.to, now_ms));
+        if let Some(transfer) = leader_state.transfer.take_if(|it| has_elapsed(it.since_ms)) {
+            leader_state.failed_transfer = Some((transfer.to, now_ms));
         }
-        let is_due = leading
+        let is_due = leader_state
             .failed_transfer
             .is_none_or(|(_, ms)| has_elapsed(ms));
-        if leading.transfer.is_none() && is_due {
-            leading.transfer = successor.map(|to| Transfer {
+        if leader_state.transfer.is_none() && is_due {
+            leader_state.transfer = successor.map(|to| Transfer {
                 to,
                 since_ms: now_ms,
                 is_sent: false,
             });
         }
-        leading.transfer.is_some()
+        leader_state.transfer.is_some()
     }
 
     pub(super) fn send_timeout_now(&mut self, context: &Context) {
-        let Role::Leader(leading) = &mut self.role else {
+        let Role::Leader(leader_state) = &mut self.role else {
             return;
         };
-        let Some(transfer) = leading.transfer.as_mut().filter(|it| !it.is_sent) else {
+        let Some(transfer) = leader_state.transfer.as_mut().filter(|it| !it.is_sent) else {
             return;
         };
         let (to, last) = (transfer.to, self.log.last().index);
-        if leading.followers.get(&to).is_some_and(|it| it.has == last) {
+        if leader_state
+            .followers
+            .get(&to)
+            .is_some_and(|it| it.match_index == last)
+        {
             transfer.is_sent = true;
-            self.send(context, to, self.ballot.term(), Body::TimeoutNow);
+            self.send(context, to, self.hard_state.term(), Body::TimeoutNow);
         }
     }
 
     pub(super) fn receive_timeout_now(&mut self, context: &Context, from: BrokerId, term: u64) {
-        let is_current = term == self.ballot.term() && self.leader == Some(from);
-        if is_current && !self.is_resigning && self.log.voters().has(self.own) {
-            self.stand(context, Campaign::Transfer);
+        let is_current = term == self.hard_state.term() && self.leader == Some(from);
+        if is_current && !self.is_resigning && self.log.voters().contains(self.id) {
+            self.campaign(context, Campaign::Transfer);
         }
     }
 }

@@ -9,7 +9,7 @@ use crate::limits::COMMIT_MARK_INTERVAL_MS;
 ///
 /// It only guards truncation and deletion. A restarted leader does not serve reads based on it,
 /// because its disk may be an old copy.
-pub(super) struct Committed {
+pub(super) struct CommitTracker {
     mark: CommitMark,
     persisted: CommitMark,
     persisted_ms: Option<u64>,
@@ -17,8 +17,8 @@ pub(super) struct Committed {
     reset_from: Option<Offset>,
 }
 
-impl Committed {
-    pub(super) fn of(log: &Log) -> Committed {
+impl CommitTracker {
+    pub(super) fn from_log(log: &Log) -> CommitTracker {
         let persisted = log.commit_mark();
         let mark = CommitMark {
             end: persisted.end.max(log.local_start()),
@@ -27,7 +27,7 @@ impl Committed {
                 false => persisted.epoch,
             },
         };
-        Committed {
+        CommitTracker {
             mark,
             persisted: mark,
             persisted_ms: None,
@@ -40,7 +40,7 @@ impl Committed {
     }
 
     /// Starts a leader epoch. Returns whether the quorum has recorded a loss since the last one, which invalidates the mark.
-    pub(super) fn enter(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
+    pub(super) fn enter_epoch(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
         let is_lost = self.mark.epoch < loss_epoch;
         if is_lost {
             self.reset_from = self.reset_from.or(Some(self.mark.end));

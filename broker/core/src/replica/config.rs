@@ -13,7 +13,7 @@ pub struct ReplicaConfig {
     /// Maximum time that a record's timestamp may be ahead of the broker's wall clock.
     pub timestamp_ahead_ms_max: u64,
     /// Maximum age of a record's timestamp, or `None` for no limit.
-    pub timestamp_behind_ms_max: Option<u64>,
+    pub timestamp_age_ms_max: Option<u64>,
     /// Minimum ISR size for `Acks::All` and for advancing the high watermark.
     pub min_in_sync: usize,
     /// With durability `replicated`, the maximum delay between a write and its sync.

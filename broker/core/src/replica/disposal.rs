@@ -1,6 +1,6 @@
 //! The decision to delete a replica's files.
 
-use super::Agreement;
+use super::LogMatch;
 use crate::ids::BrokerId;
 use crate::metadata::Partition;
 
@@ -15,14 +15,14 @@ pub enum Disposal {
 }
 
 impl Disposal {
-    /// Decides for one broker's log of a partition. `agreement` must be from the same leader epoch
+    /// Decides for one broker's log of a partition. `log_match` must be from the same leader epoch
     /// as `partition`.
-    pub fn of(partition: &Partition, own: BrokerId, agreement: Agreement) -> Disposal {
-        let is_replica = partition.replicas.contains(&own);
-        let is_complete = partition.isr.contains(&own) || partition.eligible.contains(&own);
-        match agreement {
-            Agreement::Confirmed | Agreement::DiffersBelowStart if !is_replica => Disposal::Delete,
-            Agreement::DiffersBelowStart if !is_complete => Disposal::Reset,
+    pub fn decide(partition: &Partition, broker: BrokerId, log_match: LogMatch) -> Disposal {
+        let is_replica = partition.replicas.contains(&broker);
+        let is_complete = partition.isr.contains(&broker) || partition.eligible.contains(&broker);
+        match log_match {
+            LogMatch::Confirmed | LogMatch::DiffersBelowStart if !is_replica => Disposal::Delete,
+            LogMatch::DiffersBelowStart if !is_complete => Disposal::Reset,
             _ => Disposal::Keep,
         }
     }

@@ -6,23 +6,23 @@ use crate::metadata::Durability;
 
 /// A partition's durability class, and any pending change to it.
 pub(super) struct DurabilityClass {
-    present: Durability,
+    current: Durability,
     /// Takes effect once the log is synced up to the offset.
-    next: Option<(Durability, Offset)>,
+    pending: Option<(Durability, Offset)>,
 }
 
 impl DurabilityClass {
-    pub(super) fn new(present: Durability) -> DurabilityClass {
+    pub(super) fn new(current: Durability) -> DurabilityClass {
         DurabilityClass {
-            present,
-            next: None,
+            current,
+            pending: None,
         }
     }
 
     /// Returns the end of the stored records, for a log that ends at `end` and is synced up to
     /// `synced_end`.
     pub(super) fn stored_end(&self, end: Offset, synced_end: Offset) -> Offset {
-        match self.present {
+        match self.current {
             Durability::Fsync => synced_end,
             Durability::Replicated => end,
         }
@@ -32,19 +32,19 @@ impl DurabilityClass {
     /// acknowledged record has a weaker guarantee than its class promised. Returns whether a sync
     /// is needed.
     pub(super) fn change(&mut self, to: Durability, end: Offset, synced_end: Offset) -> bool {
-        self.next = (to != self.present).then_some((to, end));
-        self.synced(end, synced_end);
-        self.next.is_some()
+        self.pending = (to != self.current).then_some((to, end));
+        self.on_synced(end, synced_end);
+        self.pending.is_some()
     }
 
     /// Applies a pending change if the synced end now allows it.
-    pub(super) fn synced(&mut self, end: Offset, synced_end: Offset) {
-        if let Some((next, written)) = self.next
+    pub(super) fn on_synced(&mut self, end: Offset, synced_end: Offset) {
+        if let Some((next, written)) = self.pending
             // Records truncated since the request need no sync.
             && synced_end >= written.min(end)
         {
-            self.present = next;
-            self.next = None;
+            self.current = next;
+            self.pending = None;
         }
     }
 }
@@ -68,29 +68,29 @@ mod tests {
     }
 
     #[test]
-    fn a_stricter_class_counts_only_when_all_is_on_the_medium() {
+    fn a_stricter_class_takes_effect_only_after_a_full_sync() {
         let mut class = DurabilityClass::new(Durability::Replicated);
         assert!(class.change(Durability::Fsync, at(9), at(0)));
-        class.synced(at(12), at(8));
+        class.on_synced(at(12), at(8));
         assert_eq!(stored(&class), 7);
-        class.synced(at(12), at(9));
+        class.on_synced(at(12), at(9));
         assert_eq!(stored(&class), 3);
     }
 
     #[test]
-    fn a_change_that_is_taken_back_leaves_nothing_behind() {
+    fn a_reverted_change_has_no_effect() {
         let mut class = DurabilityClass::new(Durability::Replicated);
         assert!(class.change(Durability::Fsync, at(9), at(0)));
         assert!(!class.change(Durability::Replicated, at(9), at(0)));
-        class.synced(at(9), at(9));
+        class.on_synced(at(9), at(9));
         assert_eq!(stored(&class), 7);
     }
 
     #[test]
-    fn a_change_does_not_wait_for_what_was_cut() {
+    fn a_change_does_not_wait_for_truncated_records() {
         let mut class = DurabilityClass::new(Durability::Replicated);
         assert!(class.change(Durability::Fsync, at(9), at(0)));
-        class.synced(at(5), at(5));
+        class.on_synced(at(5), at(5));
         assert_eq!(stored(&class), 3);
     }
 }

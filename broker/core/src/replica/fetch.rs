@@ -26,7 +26,7 @@ pub struct Fetch {
     pub log_start: Option<Offset>,
     /// The follower declined to truncate to this offset, because it holds committed records from
     /// there on.
-    pub refused_truncation: Option<Offset>,
+    pub rejected_truncation: Option<Offset>,
     /// The follower is no longer a replica, and fetches only to confirm that the leader holds its
     /// records.
     pub is_leaving: bool,
@@ -37,27 +37,27 @@ impl Fetch {
     /// records below `from`, or needs records that are no longer on the leader's disk. `None` means
     /// its log is a prefix of the leader's.
     pub fn divergence(&self, log: &Log) -> Option<Diverged> {
-        let known = self.last_epoch.and_then(|last| log.epoch_end(last));
+        let epoch_end = self.last_epoch.and_then(|last| log.epoch_end(last));
         let starts = (log.log_start(), log.copy_start());
-        self.compare(known, starts, log.end())
+        self.compare(epoch_end, starts, log.end())
     }
 
     /// Like [`Fetch::divergence`], for a view of the leader's log.
     pub fn divergence_in(&self, view: &LogView) -> Option<Diverged> {
-        let known = self.last_epoch.and_then(|last| view.epoch_end(last));
+        let epoch_end = self.last_epoch.and_then(|last| view.epoch_end(last));
         let starts = (view.log_start(), view.copy_start());
-        self.compare(known, starts, view.end())
+        self.compare(epoch_end, starts, view.end())
     }
 
     /// `epoch_end` is the leader's largest epoch at or below the follower's last, with its end
     /// offset.
     fn compare(
         &self,
-        known: Option<(LeaderEpoch, Offset)>,
+        epoch_end: Option<(LeaderEpoch, Offset)>,
         (log_start, copy_start): (Offset, Offset),
         log_end: Offset,
     ) -> Option<Diverged> {
-        let (epoch, end) = match (known, self.last_epoch) {
+        let (epoch, end) = match (epoch_end, self.last_epoch) {
             _ if self.from < copy_start => (None, copy_start),
             (Some((epoch, end)), _) => (Some(epoch), end),
             // The follower's log is empty, so nothing can differ.
@@ -67,9 +67,9 @@ impl Fetch {
         // A leader that does not know the follower's epoch cannot vouch for any of its records.
         // Older followers cannot reset their log at its end, and would repeat the same fetch
         // forever.
-        let same = epoch == self.last_epoch || (epoch.is_none() && self.log_start.is_none());
-        let agrees = same && (copy_start..=end).contains(&self.from);
-        let differs = planted::instead(Bug::DivergenceIgnored, !agrees, self.from < copy_start);
+        let same_epoch = epoch == self.last_epoch || (epoch.is_none() && self.log_start.is_none());
+        let is_prefix = same_epoch && (copy_start..=end).contains(&self.from);
+        let differs = planted::instead(Bug::DivergenceIgnored, !is_prefix, self.from < copy_start);
         differs.then_some(Diverged {
             fetch: *self,
             epoch,

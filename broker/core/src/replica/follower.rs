@@ -10,17 +10,17 @@ mod truncation;
 use headwater_log::{LogError, Now};
 use headwater_record::{LeaderEpoch, Offset};
 
-pub use self::truncation::Agreement;
-use super::effect::{Output, TurnContext};
+pub use self::truncation::LogMatch;
 use super::fetch::{Diverged, Fetch, Records};
 use super::local::LocalLog;
+use super::messages::{Output, StepContext};
 
 /// A follower's volatile state.
 pub(super) struct Follower {
     pub(super) epoch: LeaderEpoch,
     /// The broker was removed from the partition's replicas and appends nothing more.
     is_leaving: bool,
-    pub(super) agreement: Agreement,
+    pub(super) log_match: LogMatch,
     /// The leader's response, and the offset to truncate to before anything else.
     truncation: Option<(Diverged, Offset)>,
     /// Records that wait until their epoch is durable in the epochs file.
@@ -32,7 +32,7 @@ impl Follower {
         Follower {
             epoch,
             is_leaving,
-            agreement: Agreement::Unknown,
+            log_match: LogMatch::Unknown,
             truncation: None,
             epoch_pending: None,
         }
@@ -41,7 +41,7 @@ impl Follower {
     /// A removal needs a new response from the leader.
     pub(super) fn set_leaving(&mut self, is_leaving: bool) {
         if std::mem::replace(&mut self.is_leaving, is_leaving) != is_leaving {
-            self.agreement = Agreement::Unknown;
+            self.log_match = LogMatch::Unknown;
         }
     }
 
@@ -58,8 +58,8 @@ impl Follower {
                 false => local.stored_end(),
             },
             log_start: Some(local.stored_start),
-            refused_truncation: match self.agreement {
-                Agreement::LeaderLacks { from, .. } => Some(from),
+            rejected_truncation: match self.log_match {
+                LogMatch::LeaderLacks { from, .. } => Some(from),
                 _ => None,
             },
             is_leaving: self.is_leaving,
@@ -70,7 +70,7 @@ impl Follower {
     pub(super) fn replicate(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         records: Records,
         outputs: &mut Vec<Output>,
     ) {
@@ -79,17 +79,17 @@ impl Follower {
             return;
         }
         // A leader sends records only to a follower whose log is a prefix of its own.
-        self.agreement = Agreement::Confirmed;
+        self.log_match = LogMatch::Confirmed;
         if !self.is_leaving {
             self.write(local, context, records, outputs);
         }
     }
 
     /// Resumes once the new epoch is durable in the epochs file.
-    pub(super) fn epoch_begun(
+    pub(super) fn on_epoch_started(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
         if let Some(records) = self.epoch_pending.take() {
@@ -100,11 +100,11 @@ impl Follower {
     fn write(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         mut records: Records,
         outputs: &mut Vec<Output>,
     ) {
-        let waits = self.append(local, context, &mut records, outputs);
+        let awaits_epoch = self.append(local, context, &mut records, outputs);
         if local.failed {
             return;
         }
@@ -117,7 +117,7 @@ impl Follower {
         if start > local.log.log_start() {
             local.move_start(start, outputs);
         }
-        self.epoch_pending = waits.then_some(records);
+        self.epoch_pending = awaits_epoch.then_some(records);
     }
 
     /// Appends as many batches as possible and removes them from `records`. Returns whether the
@@ -125,7 +125,7 @@ impl Follower {
     fn append(
         &self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         records: &mut Records,
         outputs: &mut Vec<Output>,
     ) -> bool {
@@ -139,13 +139,13 @@ impl Follower {
             if header.end_offset() > end {
                 let epoch = header.leader_epoch;
                 let epochs = local.log.last_epoch().unwrap_or_default()..=self.epoch;
-                let fits = header.base_offset == end && epochs.contains(&epoch);
+                let is_next = header.base_offset == end && epochs.contains(&epoch);
                 // On a full disk, the remaining space is reserved for operations that free space.
-                if !fits || local.is_full(context) {
+                if !is_next || local.is_full(context) {
                     return false;
                 }
                 if !local.log.may_append(epoch) {
-                    local.begin_epoch(epoch, outputs);
+                    local.start_epoch(epoch, outputs);
                     return true;
                 }
                 match local.append(batch, epoch, now) {
@@ -164,24 +164,24 @@ impl Follower {
 
     /// Handles a divergence response. A response to any but the current fetch is stale: the logs
     /// may match by now, and the leader may count on these records.
-    pub(super) fn diverged(
+    pub(super) fn on_diverged(
         &mut self,
         local: &LocalLog,
         diverged: Diverged,
         outputs: &mut Vec<Output>,
     ) {
-        let present = self.fetch(local).map(|fetch| fetch.position());
-        if present != Some(diverged.fetch.position()) {
+        let current = self.fetch(local).map(|fetch| fetch.position());
+        if current != Some(diverged.fetch.position()) {
             return;
         }
         match truncation::plan(local, &diverged) {
-            Err(agreement) => self.agreement = agreement,
+            Err(log_match) => self.log_match = log_match,
             // It would discard its whole log anyway.
             Ok(_) if self.is_leaving && diverged.epoch.is_none() => {
-                self.agreement = Agreement::Confirmed;
+                self.log_match = LogMatch::Confirmed;
             }
             Ok(end) => {
-                self.agreement = Agreement::Unknown;
+                self.log_match = LogMatch::Unknown;
                 self.truncation = Some((diverged, end));
                 self.epoch_pending = None;
                 outputs.push(Output::NeedTruncate);
@@ -197,7 +197,7 @@ impl Follower {
         match truncation::apply(local, &diverged, end) {
             // The batch to truncate contains the local start.
             Err(LogError::OutOfRange { .. }) => {
-                self.agreement = Agreement::DiffersBelowStart;
+                self.log_match = LogMatch::DiffersBelowStart;
                 Ok(())
             }
             result => result,
@@ -207,6 +207,6 @@ impl Follower {
     /// Ends a step by requesting a sync, since the leader waits for the written records to be
     /// stored.
     pub(super) fn finish(&self, local: &LocalLog, outputs: &mut Vec<Output>) {
-        local.need_sync(outputs);
+        local.request_sync(outputs);
     }
 }

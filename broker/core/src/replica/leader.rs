@@ -22,13 +22,15 @@ use headwater_log::planted::{self, Bug};
 use headwater_record::{LeaderEpoch, Offset};
 
 use self::deletion::Deletions;
-use self::in_sync::InSync;
+use self::in_sync::IsrTracker;
 use self::order::OrderWindows;
-pub use self::resignation::Unverified;
+pub use self::resignation::UnverifiedLeader;
 use self::waiting::WaitingAppends;
-use super::effect::{Append, OrderStream, Output, ProposedInSync, Refusal, Ticket, TurnContext};
 use super::fetch::Fetch;
 use super::local::LocalLog;
+use super::messages::{
+    Append, OrderStream, Output, ProposedInSync, Rejection, StepContext, Ticket,
+};
 use crate::ids::{BrokerId, Peer};
 use crate::metadata::LogEnd;
 use crate::monitor::FollowerLags;
@@ -36,15 +38,15 @@ use crate::monitor::FollowerLags;
 /// A leader's volatile state.
 pub(super) struct Leader {
     pub(super) epoch: LeaderEpoch,
-    in_sync: InSync,
+    in_sync: IsrTracker,
     /// The log end when this broker became leader. Readers may have seen a high watermark up to
     /// here that this broker does not know of.
-    found_end: LogEnd,
+    initial_end: LogEnd,
     /// See [`super::Input::Lead`].
     successors: Option<Vec<BrokerId>>,
     /// Set while the leader has proposed to resign in favour of this follower. It commits nothing
     /// meanwhile.
-    resigns_for: Option<Peer>,
+    resign_in_favor_of: Option<Peer>,
     /// Appends that wait until the current epoch is durable in the epochs file.
     epoch_pending: Option<VecDeque<Append>>,
     waiting: WaitingAppends,
@@ -55,13 +57,13 @@ pub(super) struct Leader {
 }
 
 impl Leader {
-    pub(super) fn new(epoch: LeaderEpoch, found_end: LogEnd) -> Leader {
+    pub(super) fn new(epoch: LeaderEpoch, initial_end: LogEnd) -> Leader {
         Leader {
             epoch,
-            in_sync: InSync::default(),
-            found_end,
+            in_sync: IsrTracker::default(),
+            initial_end,
             successors: None,
-            resigns_for: None,
+            resign_in_favor_of: None,
             epoch_pending: None,
             waiting: WaitingAppends::default(),
             stalled_end: Offset::ZERO,
@@ -71,72 +73,72 @@ impl Leader {
     }
 
     /// Updates the leader epoch, and the ISR and other live replicas of this partition epoch.
-    pub(super) fn lead(
+    pub(super) fn update_role(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         (epoch, partition_epoch): (LeaderEpoch, u32),
         in_sync: &[Peer],
         followers: &[Peer],
         successors: Option<Vec<BrokerId>>,
     ) {
         assert!(self.epoch <= epoch, "leader epochs never go back");
-        local.committed.enter(epoch, LeaderEpoch::default());
+        local.committed.enter_epoch(epoch, LeaderEpoch::default());
         self.successors = successors;
         // A restart raises the partition epoch, so this partition is new.
         local.is_verified |= partition_epoch == 0;
-        self.deletions.forget_reports();
+        self.deletions.clear_reports();
         if partition_epoch != self.in_sync.partition_epoch() {
-            self.resigns_for = None;
+            self.resign_in_favor_of = None;
         }
         if epoch != self.epoch {
             // Discard the followers' progress from an earlier epoch, since they may have truncated
             // since.
-            self.in_sync = InSync::default();
+            self.in_sync = IsrTracker::default();
             self.epoch = epoch;
         }
         let (end, now_ms) = (local.log.end(), context.now.monotonic_ms);
         self.in_sync
-            .change(partition_epoch, in_sync, followers, end, now_ms);
-        self.advance(local);
+            .update(partition_epoch, in_sync, followers, end, now_ms);
+        self.advance_high_watermark(local);
     }
 
     /// Whether readers may be given the high watermark: the initial log is committed, and it is not
     /// an old copy. An empty or fully tiered log passes the first test trivially.
-    pub(super) fn serves(&self, local: &LocalLog) -> bool {
-        let may_be_old = !local.is_verified && self.successors.iter().flatten().next().is_some();
-        let shows_all = local.high_watermark >= self.found_end.offset && !may_be_old;
-        planted::instead(Bug::ServesAtOnce, shows_all, true)
+    pub(super) fn can_serve_reads(&self, local: &LocalLog) -> bool {
+        let may_be_stale = !local.is_verified && self.successors.iter().flatten().next().is_some();
+        let is_caught_up = local.high_watermark >= self.initial_end.offset && !may_be_stale;
+        planted::instead(Bug::ServesAtOnce, is_caught_up, true)
             && !local.is_behind_tier()
             && !self.is_resigning()
     }
 
     /// Resets the log to the end of the tier. Blocking.
-    pub(super) fn begin_behind_tier(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
-        local.begin_behind_tier()?;
-        self.found_end = self.found_end.min(LogEnd::of(&local.log));
+    pub(super) fn reset_to_tier_end(&mut self, local: &mut LocalLog) -> Result<(), LogError> {
+        local.reset_to_tier_end()?;
+        self.initial_end = self.initial_end.min(LogEnd::of(&local.log));
         Ok(())
     }
 
     pub(super) fn is_resigning(&self) -> bool {
-        self.resigns_for.is_some()
+        self.resign_in_favor_of.is_some()
     }
 
-    pub(super) fn unverified(&self, local: &LocalLog) -> Option<Unverified> {
+    pub(super) fn unverified(&self, local: &LocalLog) -> Option<UnverifiedLeader> {
         let successors = self.successors.as_ref().filter(|_| !local.is_verified)?;
-        Some(Unverified {
-            end: self.found_end,
+        Some(UnverifiedLeader {
+            end: self.initial_end,
             successors: successors.clone(),
         })
     }
 
     /// Advances the high watermark to the ISR's minimum stored end, if the ISR is large enough.
-    fn advance(&self, local: &mut LocalLog) {
+    fn advance_high_watermark(&self, local: &mut LocalLog) {
         let is_trusted = !self.is_resigning() && !local.conflicts_with_tier;
         if self.in_sync.count() >= local.config.min_in_sync && is_trusted {
-            let own_end = local.stored_end();
-            let stored_end = self.in_sync.least_stored_end(own_end);
-            let stored_end = planted::instead(Bug::HighWatermarkAhead, stored_end, own_end);
+            let leader_end = local.stored_end();
+            let stored_end = self.in_sync.min_stored_end(leader_end);
+            let stored_end = planted::instead(Bug::HighWatermarkAhead, stored_end, leader_end);
             local.commit(stored_end);
         }
     }
@@ -146,58 +148,68 @@ impl Leader {
     pub(super) fn complete(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
         // The ISR may have shrunk in this step.
         self.enforce_lease(local, context, outputs);
-        self.advance(local);
+        self.advance_high_watermark(local);
         self.fail_overdue(local, context, outputs);
-        let (followers, now_ms) = (self.in_sync.counted(), context.now.monotonic_ms);
+        let (followers, now_ms) = (self.in_sync.effective_isr(), context.now.monotonic_ms);
         self.deletions
             .complete(local.stored_start, followers, now_ms, outputs);
         let (stored_end, high_watermark) = (local.stored_end(), local.high_watermark);
         let waiting = &mut self.waiting;
-        let some_wait = waiting.answer_up_to(stored_end, high_watermark, outputs);
-        if some_wait || !self.serves(local) {
-            local.need_sync(outputs);
+        let has_waiting = waiting.complete_up_to(stored_end, high_watermark, outputs);
+        if has_waiting || !self.can_serve_reads(local) {
+            local.request_sync(outputs);
         }
     }
 
     /// Handles a follower's fetch. Its progress counts only if its log is a prefix of this one,
     /// since it may hold different records from an earlier leader.
-    pub(super) fn fetched(
+    pub(super) fn on_fetch(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
-        by: Peer,
+        context: &StepContext,
+        follower: Peer,
         fetch: &Fetch,
         outputs: &mut Vec<Output>,
     ) {
-        if fetch.leader_epoch != self.epoch || fetch.is_leaving || !self.in_sync.has(by) {
+        if fetch.leader_epoch != self.epoch || fetch.is_leaving || !self.in_sync.contains(follower)
+        {
             return;
         }
         if fetch.divergence(&local.log).is_some() {
             let (unverified, committed) = (self.unverified(local), local.committed.end());
             let may_resign = self.successors.is_some() && !self.is_resigning();
-            if may_resign && resignation::is_due(unverified.as_ref(), committed, (by, fetch)) {
-                self.resigns_for = Some(by);
-                self.ask_in_sync(local, context, outputs);
+            if may_resign && resignation::is_due(unverified.as_ref(), committed, (follower, fetch))
+            {
+                self.resign_in_favor_of = Some(follower);
+                self.propose_isr(local, context, outputs);
             }
             return;
         }
-        local.is_verified |= self.successors.iter().flatten().any(|id| *id == by.broker);
+        local.is_verified |= self
+            .successors
+            .iter()
+            .flatten()
+            .any(|id| *id == follower.broker);
         let log_start = fetch.log_start.unwrap_or(Offset::MAX);
-        self.deletions.report(by, log_start);
+        self.deletions.report(follower, log_start);
         // Keep it out of the ISR: if elected, it would resurrect deleted records.
-        if log_start < local.stored_start && self.in_sync.counted().all(|peer| peer != by) {
+        if log_start < local.stored_start
+            && self.in_sync.effective_isr().all(|peer| peer != follower)
+        {
             return;
         }
         let stored_end = fetch.stored_end.min(fetch.from);
         let (end, now_ms) = (local.log.end(), context.now.monotonic_ms);
-        let joins = self.in_sync.stored(by, stored_end, end, now_ms);
-        if joins && !self.in_sync.has_asked() {
-            self.ask_in_sync(local, context, outputs);
+        let may_join = self
+            .in_sync
+            .record_progress(follower, stored_end, end, now_ms);
+        if may_join && !self.in_sync.has_proposal() {
+            self.propose_isr(local, context, outputs);
         }
     }
 
@@ -206,17 +218,17 @@ impl Leader {
     pub(super) fn tick(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
         self.in_sync.tick(local.log.end(), context.now.monotonic_ms);
-        self.ask_in_sync(local, context, outputs);
+        self.propose_isr(local, context, outputs);
         self.retain(local, context, outputs);
     }
 
     /// Whether followers are behind, or an ISR proposal or deletion is pending.
     pub(super) fn awaits_followers(&self, local: &LocalLog) -> bool {
-        self.in_sync.is_awaited(local.log.end())
+        self.in_sync.is_waiting(local.log.end())
             || self.is_resigning()
             || !self.deletions.is_empty()
     }
@@ -226,22 +238,22 @@ impl Leader {
     }
 
     /// Proposes a new ISR if it should change.
-    fn ask_in_sync(&mut self, local: &LocalLog, context: &TurnContext, outputs: &mut Vec<Output>) {
-        if local.failed || context.cut_off {
+    fn propose_isr(&mut self, local: &LocalLog, context: &StepContext, outputs: &mut Vec<Output>) {
+        if local.failed || context.lease_expired {
             return;
         }
         // An earlier leader may have committed the whole initial log.
-        let committed = local.high_watermark.max(self.found_end.offset);
-        let wanted = match self.resigns_for {
+        let committed = local.high_watermark.max(self.initial_end.offset);
+        let proposal = match self.resign_in_favor_of {
             Some(_) => Some(Vec::new()),
-            None => self.in_sync.ask(committed, context.now.monotonic_ms),
+            None => self.in_sync.propose(committed, context.now.monotonic_ms),
         };
-        if let Some(in_sync) = wanted {
+        if let Some(in_sync) = proposal {
             outputs.push(Output::ChangeInSync(ProposedInSync {
                 leader_epoch: self.epoch,
                 partition_epoch: self.in_sync.partition_epoch(),
                 in_sync,
-                resigns_for: self.resigns_for,
+                resign_in_favor_of: self.resign_in_favor_of,
             }));
         }
     }
@@ -253,25 +265,25 @@ impl Leader {
     pub(super) fn delete_records(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         ticket: Ticket,
         before: Option<Offset>,
         outputs: &mut Vec<Output>,
     ) {
         let high_watermark = local.high_watermark;
         let before = before.unwrap_or(high_watermark);
-        let refusal = if local.failed {
-            Some(Refusal::StorageFailed)
+        let rejection = if local.failed {
+            Some(Rejection::StorageFailed)
         } else if before > high_watermark {
-            Some(Refusal::AboveHighWatermark {
-                asked: before,
+            Some(Rejection::AboveHighWatermark {
+                requested: before,
                 high_watermark,
             })
         } else {
             None
         };
-        if let Some(refusal) = refusal {
-            outputs.push(Output::Complete(ticket, Err(refusal)));
+        if let Some(rejection) = rejection {
+            outputs.push(Output::Complete(ticket, Err(rejection)));
             return;
         }
         self.deletions
@@ -282,7 +294,7 @@ impl Leader {
     }
 
     /// Applies retention, unless the tier's planner is responsible for it.
-    fn retain(&self, local: &mut LocalLog, context: &TurnContext, outputs: &mut Vec<Output>) {
+    fn retain(&self, local: &mut LocalLog, context: &StepContext, outputs: &mut Vec<Output>) {
         if local.failed || local.is_tiered() || context.wall_clock_suspect {
             return;
         }
@@ -293,15 +305,15 @@ impl Leader {
     }
 
     /// Fails all pending requests, after a storage failure or a loss of leadership. Appends that
-    /// were never written get `refusal`.
-    pub(super) fn give_up(&mut self, refusal: &Refusal, outputs: &mut Vec<Output>) {
-        self.waiting.give_up(outputs);
+    /// were never written get `rejection`.
+    pub(super) fn fail_pending(&mut self, rejection: &Rejection, outputs: &mut Vec<Output>) {
+        self.waiting.fail_all(outputs);
         let never_written = self.epoch_pending.take().unwrap_or_default();
         outputs.extend(
             never_written
                 .into_iter()
-                .map(|append| Output::Complete(append.ticket, Err(refusal.clone()))),
+                .map(|append| Output::Complete(append.ticket, Err(rejection.clone()))),
         );
-        self.deletions.give_up(outputs);
+        self.deletions.fail_all(outputs);
     }
 }

@@ -6,9 +6,9 @@ use headwater_log::{AppendedBatch, Log, LogError, Now, SyncJob};
 use headwater_record::{Batch, LeaderEpoch, Offset};
 
 use super::ReplicaConfig;
-use super::committed::Committed;
+use super::committed::CommitTracker;
 use super::durability::DurabilityClass;
-use super::effect::{Output, TurnContext};
+use super::messages::{Output, StepContext};
 
 /// A log, with its stored, committed and tiered offsets.
 pub(super) struct LocalLog {
@@ -17,7 +17,7 @@ pub(super) struct LocalLog {
     class: DurabilityClass,
     /// Everything below this is committed, as far as this broker knows.
     pub(super) high_watermark: Offset,
-    pub(super) committed: Committed,
+    pub(super) committed: CommitTracker,
     /// Whether a leader or a complete follower has confirmed, since the log was opened, that it
     /// lacks no committed record.
     pub(super) is_verified: bool,
@@ -26,7 +26,7 @@ pub(super) struct LocalLog {
     /// Number of pending jobs for the epochs file.
     epoch_jobs: usize,
     /// The requested log start, applied once the log is synced that far.
-    start_wanted: Offset,
+    pending_start: Offset,
     sync_running: bool,
     /// Monotonic time at which the oldest unsynced byte was written.
     unsynced_since_ms: Option<u64>,
@@ -35,7 +35,7 @@ pub(super) struct LocalLog {
     /// The leader's uncommitted records overlap the tier's, and are about to be discarded.
     pub(super) conflicts_with_tier: bool,
     /// Delete local copies of tiered segments immediately.
-    pub(super) eager: bool,
+    pub(super) eager_local_deletion: bool,
     /// A write or sync failed, so nothing more is accepted or acknowledged.
     pub(super) failed: bool,
 }
@@ -47,10 +47,10 @@ impl LocalLog {
         LocalLog {
             class: DurabilityClass::new(config.durability),
             high_watermark: log.local_start(),
-            committed: Committed::of(&log),
+            committed: CommitTracker::from_log(&log),
             is_verified: false,
             stored_start: log.log_start(),
-            start_wanted: log.log_start(),
+            pending_start: log.log_start(),
             log,
             config,
             epoch_jobs: 0,
@@ -58,7 +58,7 @@ impl LocalLog {
             unsynced_since_ms: None,
             in_tier: Offset::ZERO..Offset::ZERO,
             conflicts_with_tier: false,
-            eager: false,
+            eager_local_deletion: false,
             failed: false,
         }
     }
@@ -74,7 +74,7 @@ impl LocalLog {
         self.committed.raise(high_watermark);
     }
 
-    pub(super) fn persist_committed(&mut self, context: &TurnContext, outputs: &mut Vec<Output>) {
+    pub(super) fn persist_committed(&mut self, context: &StepContext, outputs: &mut Vec<Output>) {
         let now_ms = context.now.monotonic_ms;
         if !self.failed
             && let Err(error) = self.committed.persist_if_due(&self.log, now_ms)
@@ -93,7 +93,7 @@ impl LocalLog {
     }
 
     /// Whether the disk guard rejects new records.
-    pub(super) fn is_full(&self, context: &TurnContext) -> bool {
+    pub(super) fn is_full(&self, context: &StepContext) -> bool {
         context.storage_full && !self.config.uses_reserve
     }
 
@@ -110,14 +110,14 @@ impl LocalLog {
     }
 
     /// Requests a write of the epochs file, which must precede an epoch's first append.
-    pub(super) fn begin_epoch(&mut self, epoch: LeaderEpoch, outputs: &mut Vec<Output>) {
+    pub(super) fn start_epoch(&mut self, epoch: LeaderEpoch, outputs: &mut Vec<Output>) {
         self.epoch_jobs += 1;
-        outputs.push(Output::BeginEpoch(self.log.begin_epoch(epoch)));
+        outputs.push(Output::StartEpoch(self.log.begin_epoch(epoch)));
     }
 
     /// Handles a finished job for the epochs file. Returns whether waiting appends may resume,
     /// which requires that no other such job is pending.
-    pub(super) fn epoch_begun(&mut self, epoch: LeaderEpoch) -> bool {
+    pub(super) fn on_epoch_started(&mut self, epoch: LeaderEpoch) -> bool {
         self.epoch_jobs -= 1;
         if self.failed || self.epoch_jobs > 0 {
             return false;
@@ -140,23 +140,28 @@ impl LocalLog {
         Some(job)
     }
 
-    pub(super) fn synced(&mut self, context: &TurnContext, end: Offset, outputs: &mut Vec<Output>) {
+    pub(super) fn on_synced(
+        &mut self,
+        context: &StepContext,
+        end: Offset,
+        outputs: &mut Vec<Output>,
+    ) {
         self.sync_running = false;
         if self.failed {
             return;
         }
         self.log.synced(end);
-        self.class.synced(self.log.end(), self.log.synced_end());
+        self.class.on_synced(self.log.end(), self.log.synced_end());
         if end < self.log.end() {
             self.unsynced_since_ms
                 .get_or_insert(context.now.monotonic_ms);
         }
         self.sync_if_due(context, outputs);
-        self.follow_start(outputs);
+        self.apply_pending_start(outputs);
     }
 
     /// Requests a sync, because a request waits for the written records to be stored.
-    pub(super) fn need_sync(&self, outputs: &mut Vec<Output>) {
+    pub(super) fn request_sync(&self, outputs: &mut Vec<Output>) {
         if !self.sync_running && !self.failed && self.stored_end() < self.log.end() {
             outputs.push(Output::NeedSync);
         }
@@ -164,7 +169,7 @@ impl LocalLog {
 
     /// Durability `replicated` acknowledges before syncing, but bounds how long data stays
     /// unsynced.
-    fn sync_if_due(&self, context: &TurnContext, outputs: &mut Vec<Output>) {
+    fn sync_if_due(&self, context: &StepContext, outputs: &mut Vec<Output>) {
         let since = self.unsynced_since_ms;
         let due = since.is_some_and(|since| {
             context.now.monotonic_ms.saturating_sub(since) >= self.config.background_sync_ms
@@ -175,7 +180,7 @@ impl LocalLog {
     }
 
     /// Runs segment rolling, background sync and local retention.
-    pub(super) fn tick(&mut self, context: &TurnContext, outputs: &mut Vec<Output>) {
+    pub(super) fn tick(&mut self, context: &StepContext, outputs: &mut Vec<Output>) {
         self.log.expire_producers(context.now);
         match self.log.roll_if_due(context.now) {
             Err(error) if !error.is_full() => return self.storage_failed(error, outputs),
@@ -189,7 +194,7 @@ impl LocalLog {
     }
 
     /// Drops every record and continues at `local_start`. Blocking.
-    pub(super) fn begin_anew(
+    pub(super) fn reset(
         &mut self,
         log_start: Offset,
         local_start: Offset,
@@ -211,13 +216,13 @@ impl LocalLog {
     /// Advances the log start once the log is synced that far. Otherwise a log that lost its tail
     /// could start after its end, or in the middle of a batch.
     pub(super) fn move_start(&mut self, to: Offset, outputs: &mut Vec<Output>) {
-        self.start_wanted = self.start_wanted.max(to);
-        self.follow_start(outputs);
+        self.pending_start = self.pending_start.max(to);
+        self.apply_pending_start(outputs);
     }
 
-    fn follow_start(&mut self, outputs: &mut Vec<Output>) {
-        let to = self.start_wanted.min(self.log.synced_end());
-        if to < self.start_wanted && !self.sync_running {
+    fn apply_pending_start(&mut self, outputs: &mut Vec<Output>) {
+        let to = self.pending_start.min(self.log.synced_end());
+        if to < self.pending_start && !self.sync_running {
             outputs.push(Output::NeedSync);
         }
         if to <= self.log.log_start() {
@@ -230,12 +235,12 @@ impl LocalLog {
     }
 
     /// Cancels a log start change requested under an earlier role.
-    pub(super) fn forget_wanted_start(&mut self) {
-        self.start_wanted = self.log.log_start();
+    pub(super) fn cancel_pending_start(&mut self) {
+        self.pending_start = self.log.log_start();
     }
 
     /// Handles a durable log start. Segments below it may be deleted.
-    pub(super) fn start_moved(&mut self, start: Offset, outputs: &mut Vec<Output>) {
+    pub(super) fn on_start_moved(&mut self, start: Offset, outputs: &mut Vec<Output>) {
         if !self.failed {
             self.stored_start = self.stored_start.max(start);
             outputs.push(Output::NeedReclaim);

@@ -10,7 +10,7 @@
 //! `high_watermark ≤ synced_end`. The oldest records may exist only in the tier:
 //! `log_start ≤ local_start ≤ log_end`.
 //!
-//! A replica owns its [`Log`] and changes only inside [`Replica::turn`], a function of its state,
+//! A replica owns its [`Log`] and changes only inside [`Replica::step`], a function of its state,
 //! the time and its inputs. A step writes but never syncs: it requests a sync, which the driver
 //! runs separately and reports as an input to a later step. Requests complete only through
 //! [`Output::Complete`], which is never emitted before the requested durability is reached.
@@ -22,31 +22,31 @@ mod committed;
 mod config;
 mod disposal;
 mod durability;
-mod effect;
 mod fetch;
 mod follower;
 mod leader;
 mod local;
+mod messages;
 mod pipeline;
-mod refusal;
+mod rejection;
 #[cfg(test)]
 mod tests;
 mod tier;
 
 pub use config::ReplicaConfig;
 pub use disposal::Disposal;
-pub use effect::{
-    Acks, Append, DuplicateIf, Input, Order, OrderStream, Outcome, Output, ProposedInSync, Refusal,
-    Ticket, TurnContext,
-};
 pub use fetch::{Diverged, Fetch, Records};
 use headwater_log::{Log, LogError, LogView, SyncJob};
 use headwater_record::{LeaderEpoch, Offset};
+pub use messages::{
+    Acks, Append, DuplicateMatch, Input, Order, OrderStream, Outcome, Output, ProposedInSync,
+    Rejection, StepContext, Ticket,
+};
 
-pub use self::follower::Agreement;
 use self::follower::Follower;
+pub use self::follower::LogMatch;
 use self::leader::Leader;
-pub use self::leader::Unverified;
+pub use self::leader::UnverifiedLeader;
 use self::local::LocalLog;
 pub use self::pipeline::{Pipeline, PipelinePosition};
 pub use self::tier::{TierView, UncleanElection};
@@ -57,14 +57,14 @@ use crate::monitor::FollowerLags;
 
 /// The state that is published to readers.
 #[derive(PartialEq, Eq)]
-struct Published {
+struct PublishedState {
     log_start: Offset,
     local_start: Offset,
     high_watermark: Offset,
     synced_end: Offset,
     end: Offset,
     leader_epoch: Option<LeaderEpoch>,
-    agreement: Agreement,
+    log_match: LogMatch,
     is_verified: bool,
 }
 
@@ -73,7 +73,7 @@ pub struct Replica {
     local: LocalLog,
     role: Role,
     /// As of the last step.
-    published: Published,
+    published: PublishedState,
     /// As of the last step.
     fetch: Option<Fetch>,
 }
@@ -91,7 +91,7 @@ impl Replica {
     pub fn new(log: Log, config: ReplicaConfig) -> Replica {
         let (local, role) = (LocalLog::new(log, config), Role::Idle);
         Replica {
-            published: Published::of(&local, &role),
+            published: PublishedState::of(&local, &role),
             fetch: None,
             local,
             role,
@@ -99,9 +99,9 @@ impl Replica {
     }
 
     /// Applies the inputs in order and returns the resulting outputs.
-    pub fn turn(
+    pub fn step(
         &mut self,
-        context: &TurnContext,
+        context: &StepContext,
         inputs: impl IntoIterator<Item = Input>,
     ) -> Vec<Output> {
         let mut outputs = Vec::new();
@@ -113,7 +113,7 @@ impl Replica {
             if self.local.failed
                 && let Role::Leader(leader) = &mut self.role
             {
-                leader.give_up(&Refusal::StorageFailed, &mut outputs);
+                leader.fail_pending(&Rejection::StorageFailed, &mut outputs);
             }
         }
         let mut fetch = None;
@@ -130,22 +130,22 @@ impl Replica {
             self.fetch = fetch;
             outputs.extend(fetch.map(Output::Fetch));
         }
-        let published = Published::of(&self.local, &self.role);
+        let published = PublishedState::of(&self.local, &self.role);
         if published != self.published {
             // Publish before responding, so that a client can read a record as soon as it is
             // acknowledged.
-            outputs.insert(0, Output::Published);
+            outputs.insert(0, Output::Publish);
             self.published = published;
         }
         self.check_invariants();
         outputs
     }
 
-    fn apply(&mut self, context: &TurnContext, input: Input, outputs: &mut Vec<Output>) {
+    fn apply(&mut self, context: &StepContext, input: Input, outputs: &mut Vec<Output>) {
         let Replica { local, role, .. } = self;
         let is_resigning = matches!(role, Role::Leader(leader) if leader.is_resigning());
         let may_write = !local.is_behind_tier() && !is_resigning;
-        let may_change = may_write && !context.cut_off;
+        let may_change = may_write && !context.lease_expired;
         match (input, role) {
             (
                 Input::Lead {
@@ -162,7 +162,7 @@ impl Replica {
                     local.compare_with_tier(election);
                 }
                 let epochs = (epoch, partition_epoch);
-                self.lead(context, epochs, (&in_sync, &followers), successors, outputs);
+                self.become_leader(context, epochs, (&in_sync, &followers), successors, outputs);
             }
             (
                 Input::Follow {
@@ -171,22 +171,31 @@ impl Replica {
                     is_leaving,
                 },
                 _,
-            ) => self.follow((epoch, loss_epoch), is_leaving, outputs),
+            ) => self.become_follower((epoch, loss_epoch), is_leaving, outputs),
             (Input::Configure(config), _) => local.configure(config, outputs),
-            (Input::Synced(end), _) => local.synced(context, end, outputs),
-            (Input::Tiered { start, end, eager }, _) => {
-                local.tiered(context, start..end, eager, outputs);
+            (Input::Synced(end), _) => local.on_synced(context, end, outputs),
+            (
+                Input::Tiered {
+                    start,
+                    end,
+                    eager_local_deletion: eager,
+                },
+                _,
+            ) => {
+                local.on_tier_head(context, start..end, eager, outputs);
             }
-            (Input::EpochBegun(epoch), role) => {
-                if local.epoch_begun(epoch) {
+            (Input::EpochStarted(epoch), role) => {
+                if local.on_epoch_started(epoch) {
                     match role {
-                        Role::Leader(leader) => leader.epoch_begun(local, context, outputs),
-                        Role::Follower(follower) => follower.epoch_begun(local, context, outputs),
+                        Role::Leader(leader) => leader.on_epoch_started(local, context, outputs),
+                        Role::Follower(follower) => {
+                            follower.on_epoch_started(local, context, outputs)
+                        }
                         Role::Idle => {}
                     }
                 }
             }
-            (Input::StartMoved(start), _) => local.start_moved(start, outputs),
+            (Input::StartMoved(start), _) => local.on_start_moved(start, outputs),
             (Input::Tick, role) => {
                 if !local.failed && !matches!(role, Role::Idle) {
                     local.tick(context, outputs);
@@ -204,18 +213,24 @@ impl Replica {
                 leader.delete_records(local, context, ticket, before, outputs);
             }
             (Input::Append(Append { ticket, .. }) | Input::DeleteRecords { ticket, .. }, _) => {
-                outputs.push(Output::Complete(ticket, Err(Refusal::NotLeader)));
+                outputs.push(Output::Complete(ticket, Err(Rejection::NotLeader)));
             }
             (Input::StreamClosed(stream), Role::Leader(leader)) => leader.stream_closed(stream),
             (Input::Retain { start }, Role::Leader(_)) => local.retain(start, outputs),
-            (Input::Fetched { by, fetch }, Role::Leader(leader)) if !local.conflicts_with_tier => {
-                leader.fetched(local, context, by, &fetch, outputs);
+            (
+                Input::Fetched {
+                    follower: peer,
+                    fetch,
+                },
+                Role::Leader(leader),
+            ) if !local.conflicts_with_tier => {
+                leader.on_fetch(local, context, peer, &fetch, outputs);
             }
             (Input::Replicate(records), Role::Follower(follower)) => {
                 follower.replicate(local, context, records, outputs);
             }
             (Input::Diverged(diverged), Role::Follower(follower)) => {
-                follower.diverged(local, diverged, outputs);
+                follower.on_diverged(local, diverged, outputs);
             }
             // Stale input for a previous role.
             (
@@ -229,20 +244,20 @@ impl Replica {
         }
     }
 
-    fn lead(
+    fn become_leader(
         &mut self,
-        context: &TurnContext,
+        context: &StepContext,
         epochs: (LeaderEpoch, u32),
         (in_sync, followers): (&[Peer], &[Peer]),
         successors: Option<Vec<BrokerId>>,
         outputs: &mut Vec<Output>,
     ) {
         if !matches!(self.role, Role::Leader(_)) {
-            self.check_is_later(epochs.0);
+            self.assert_newer_epoch(epochs.0);
             self.role = Role::Leader(Leader::new(epochs.0, LogEnd::of(&self.local.log)));
         }
         if let Role::Leader(leader) = &mut self.role {
-            leader.lead(
+            leader.update_role(
                 &mut self.local,
                 context,
                 epochs,
@@ -257,7 +272,7 @@ impl Replica {
         self.local.reclaim_leftovers(outputs);
     }
 
-    fn follow(
+    fn become_follower(
         &mut self,
         (epoch, loss_epoch): (LeaderEpoch, LeaderEpoch),
         is_leaving: bool,
@@ -267,25 +282,25 @@ impl Replica {
             Role::Follower(follower) if follower.epoch == epoch => {
                 return follower.set_leaving(is_leaving);
             }
-            Role::Leader(leader) => leader.give_up(&Refusal::NotLeader, outputs),
+            Role::Leader(leader) => leader.fail_pending(&Rejection::NotLeader, outputs),
             Role::Idle | Role::Follower(_) => {}
         }
-        self.check_is_later(epoch);
-        if self.local.committed.enter(epoch, loss_epoch) {
+        self.assert_newer_epoch(epoch);
+        if self.local.committed.enter_epoch(epoch, loss_epoch) {
             self.local.high_watermark = self.local.log.local_start();
         }
         self.local.conflicts_with_tier = false;
-        self.local.forget_wanted_start();
+        self.local.cancel_pending_start();
         self.role = Role::Follower(Follower::new(epoch, is_leaving));
         self.local.reclaim_leftovers(outputs);
     }
 
     /// Asserts that the epoch increases: epochs never go back, and each has one leader.
-    fn check_is_later(&self, epoch: LeaderEpoch) {
-        let present = self.role.epoch();
+    fn assert_newer_epoch(&self, epoch: LeaderEpoch) {
+        let current = self.role.epoch();
         assert!(
-            present < Some(epoch),
-            "leader epoch {epoch:?} after {present:?}"
+            current < Some(epoch),
+            "leader epoch {epoch:?} after {current:?}"
         );
     }
 
@@ -309,7 +324,7 @@ impl Replica {
     pub fn truncate(&mut self) -> Result<(), LogError> {
         match &mut self.role {
             Role::Follower(follower) => follower.truncate(&mut self.local),
-            Role::Leader(leader) => leader.begin_behind_tier(&mut self.local),
+            Role::Leader(leader) => leader.reset_to_tier_end(&mut self.local),
             Role::Idle => Ok(()),
         }
     }
@@ -317,17 +332,17 @@ impl Replica {
     /// Whether [`Input::Tick`] is needed every second rather than only for retention: the high
     /// watermark must be persisted, or this leader is waiting for followers or the metadata.
     pub fn needs_tick(&self) -> bool {
-        let waits = matches!(&self.role, Role::Leader(it) if it.awaits_followers(&self.local));
-        waits || self.local.committed.is_dirty()
+        let is_waiting = matches!(&self.role, Role::Leader(it) if it.awaits_followers(&self.local));
+        is_waiting || self.local.committed.is_dirty()
     }
 
     /// For a follower, how its log compares with the leader's.
-    pub fn agreement(&self) -> Agreement {
-        self.role.agreement()
+    pub fn log_match(&self) -> LogMatch {
+        self.role.log_match()
     }
 
     /// Set while this replica leads with a log that no other complete replica has confirmed.
-    pub fn unverified(&self) -> Option<Unverified> {
+    pub fn unverified(&self) -> Option<UnverifiedLeader> {
         match &self.role {
             Role::Leader(leader) => leader.unverified(&self.local),
             Role::Idle | Role::Follower(_) => None,
@@ -373,7 +388,7 @@ impl Replica {
     }
 
     fn check_invariants(&self) {
-        let Published {
+        let PublishedState {
             log_start,
             local_start,
             high_watermark,
@@ -401,31 +416,31 @@ impl Role {
         }
     }
 
-    fn agreement(&self) -> Agreement {
+    fn log_match(&self) -> LogMatch {
         match self {
-            Role::Follower(follower) => follower.agreement,
-            Role::Idle | Role::Leader(_) => Agreement::Unknown,
+            Role::Follower(follower) => follower.log_match,
+            Role::Idle | Role::Leader(_) => LogMatch::Unknown,
         }
     }
 
     fn leader_epoch(&self, local: &LocalLog) -> Option<LeaderEpoch> {
         match self {
-            Role::Leader(leader) if leader.serves(local) => Some(leader.epoch),
+            Role::Leader(leader) if leader.can_serve_reads(local) => Some(leader.epoch),
             _ => None,
         }
     }
 }
 
-impl Published {
-    fn of(local: &LocalLog, role: &Role) -> Published {
-        Published {
+impl PublishedState {
+    fn of(local: &LocalLog, role: &Role) -> PublishedState {
+        PublishedState {
             log_start: local.log.log_start(),
             local_start: local.log.local_start(),
             high_watermark: local.high_watermark,
             synced_end: local.log.synced_end(),
             end: local.log.end(),
             leader_epoch: role.leader_epoch(local),
-            agreement: role.agreement(),
+            log_match: role.log_match(),
             is_verified: local.is_verified,
         }
     }

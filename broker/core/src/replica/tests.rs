@@ -26,17 +26,17 @@ use crate::metadata::Durability;
 
 const START_MS: i64 = 1_700_000_000_000;
 
-struct Bench {
+struct Harness {
     disk: Arc<SimDisk>,
     replica: Replica,
     now: Now,
     storage_full: bool,
     wall_clock_suspect: bool,
-    cut_off: bool,
+    lease_expired: bool,
     within_grace: bool,
     partition_epoch: u32,
     /// The ISR that the replica last proposed.
-    asked: Option<ProposedInSync>,
+    proposed: Option<ProposedInSync>,
     next_ticket: u64,
 }
 
@@ -45,7 +45,7 @@ fn config(durability: Durability) -> ReplicaConfig {
         durability,
         message_bytes_max: 1 << 20,
         timestamp_ahead_ms_max: 3_600_000,
-        timestamp_behind_ms_max: None,
+        timestamp_age_ms_max: None,
         min_in_sync: 1,
         background_sync_ms: 10_000,
         uses_reserve: false,
@@ -63,15 +63,15 @@ fn config(durability: Durability) -> ReplicaConfig {
     }
 }
 
-impl Bench {
-    fn new(durability: Durability) -> Bench {
-        let mut bench = Bench::open(Arc::new(SimDisk::new(7)), config(durability));
-        bench.turn([lead()]);
-        bench
+impl Harness {
+    fn new(durability: Durability) -> Harness {
+        let mut harness = Harness::open(Arc::new(SimDisk::new(7)), config(durability));
+        harness.step([lead()]);
+        harness
     }
 
     /// Opens the replica as a starting broker does. It has no role yet.
-    fn open(disk: Arc<SimDisk>, config: ReplicaConfig) -> Bench {
+    fn open(disk: Arc<SimDisk>, config: ReplicaConfig) -> Harness {
         let marks = Arc::new(MarkStore::open(disk.clone(), 1).unwrap());
         let files = Arc::new(FileCache::new(16));
         let (journal, _) = Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 1).unwrap();
@@ -90,30 +90,30 @@ impl Bench {
             wall_ms: START_MS,
         };
         let (log, _) = Log::open(&env, key, config.log.clone(), now, false).unwrap();
-        Bench {
+        Harness {
             disk,
             replica: Replica::new(log, config),
             now,
             storage_full: false,
             wall_clock_suspect: false,
-            cut_off: false,
+            lease_expired: false,
             within_grace: false,
             partition_epoch: 0,
-            asked: None,
+            proposed: None,
             next_ticket: 0,
         }
     }
 
-    fn turn(&mut self, inputs: impl IntoIterator<Item = Input>) -> Vec<Output> {
-        let context = TurnContext {
+    fn step(&mut self, inputs: impl IntoIterator<Item = Input>) -> Vec<Output> {
+        let context = StepContext {
             now: self.now,
             storage_full: self.storage_full,
             wall_clock_suspect: self.wall_clock_suspect,
-            cut_off: self.cut_off,
+            lease_expired: self.lease_expired,
             within_grace: self.within_grace,
         };
-        let outputs = self.replica.turn(&context, inputs);
-        let publishes = |output: &Output| matches!(output, Output::Published);
+        let outputs = self.replica.step(&context, inputs);
+        let publishes = |output: &Output| matches!(output, Output::Publish);
         assert!(
             !outputs.iter().skip(1).any(publishes),
             "the view is published before any response"
@@ -122,26 +122,26 @@ impl Bench {
     }
 
     /// Runs one append, and the epochs file job if needed. Returns the immediate responses.
-    fn append(&mut self, append: Append) -> Vec<(u64, Result<Outcome, Refusal>)> {
-        let mut outputs = self.turn([Input::Append(append)]);
+    fn append(&mut self, append: Append) -> Vec<(u64, Result<Outcome, Rejection>)> {
+        let mut outputs = self.step([Input::Append(append)]);
         while let Some(epoch) = outputs.iter().find_map(|output| match output {
-            Output::BeginEpoch(job) => {
+            Output::StartEpoch(job) => {
                 job.run().unwrap();
                 Some(job.epoch)
             }
             _ => None,
         }) {
-            outputs = self.turn([Input::EpochBegun(epoch)]);
+            outputs = self.step([Input::EpochStarted(epoch)]);
         }
-        answers(outputs)
+        responses(outputs)
     }
 
-    fn sync(&mut self) -> Vec<(u64, Result<Outcome, Refusal>)> {
+    fn sync(&mut self) -> Vec<(u64, Result<Outcome, Rejection>)> {
         let Some(job) = self.replica.take_sync_job() else {
             return Vec::new();
         };
         job.run().unwrap();
-        answers(self.turn([Input::Synced(job.end)]))
+        responses(self.step([Input::Synced(job.end)]))
     }
 
     fn request(&mut self, batch: Batch) -> Append {
@@ -153,7 +153,7 @@ impl Bench {
             acks: Acks::All,
             expected_offset: None,
             order: None,
-            duplicate_if: DuplicateIf::SameBytes,
+            duplicate_match: DuplicateMatch::SameBytes,
             pipeline: PipelinePosition::Unknown,
         }
     }
@@ -170,12 +170,12 @@ fn lead() -> Input {
     }
 }
 
-fn answers(outputs: Vec<Output>) -> Vec<(u64, Result<Outcome, Refusal>)> {
-    let answer = |output| match output {
+fn responses(outputs: Vec<Output>) -> Vec<(u64, Result<Outcome, Rejection>)> {
+    let response = |output| match output {
         Output::Complete(ticket, result) => Some((ticket.0, result)),
         _ => None,
     };
-    outputs.into_iter().filter_map(answer).collect()
+    outputs.into_iter().filter_map(response).collect()
 }
 
 fn batch_of(count: usize, producer: Option<ProducerIdentity>) -> Batch {
@@ -195,7 +195,7 @@ fn batch_of(count: usize, producer: Option<ProducerIdentity>) -> Batch {
     builder.build().unwrap()
 }
 
-fn stored(result: &Result<Outcome, Refusal>) -> (u64, u64, bool) {
+fn stored(result: &Result<Outcome, Rejection>) -> (u64, u64, bool) {
     match result {
         Ok(Outcome::Appended {
             appended,
@@ -210,78 +210,78 @@ fn stored(result: &Result<Outcome, Refusal>) -> (u64, u64, bool) {
 }
 
 #[test]
-fn in_class_fsync_nothing_is_answered_or_visible_before_the_sync() {
-    let mut bench = Bench::new(Durability::Fsync);
-    let request = bench.request(batch_of(3, None));
-    assert!(bench.append(request).is_empty());
-    assert_eq!(bench.replica.high_watermark(), Offset::ZERO);
-    let answers = bench.sync();
-    assert_eq!(answers.len(), 1);
-    assert_eq!(stored(&answers[0].1), (0, 2, false));
-    assert_eq!(bench.replica.high_watermark(), Offset::new(3));
+fn with_fsync_nothing_is_acknowledged_or_visible_before_the_sync() {
+    let mut harness = Harness::new(Durability::Fsync);
+    let request = harness.request(batch_of(3, None));
+    assert!(harness.append(request).is_empty());
+    assert_eq!(harness.replica.high_watermark(), Offset::ZERO);
+    let responses = harness.sync();
+    assert_eq!(responses.len(), 1);
+    assert_eq!(stored(&responses[0].1), (0, 2, false));
+    assert_eq!(harness.replica.high_watermark(), Offset::new(3));
 }
 
 #[test]
-fn a_sync_answers_only_what_it_covered() {
-    let mut bench = Bench::new(Durability::Fsync);
-    let first = bench.request(batch_of(1, None));
-    bench.append(first);
-    let job = bench.replica.take_sync_job().unwrap();
-    let second = bench.request(batch_of(1, None));
-    bench.append(second);
+fn a_sync_acknowledges_only_what_it_covered() {
+    let mut harness = Harness::new(Durability::Fsync);
+    let first = harness.request(batch_of(1, None));
+    harness.append(first);
+    let job = harness.replica.take_sync_job().unwrap();
+    let second = harness.request(batch_of(1, None));
+    harness.append(second);
     job.run().unwrap();
-    let answers = answers(bench.turn([Input::Synced(job.end)]));
+    let responses = responses(harness.step([Input::Synced(job.end)]));
     assert_eq!(
-        answers
+        responses
             .iter()
             .map(|(ticket, _)| *ticket)
             .collect::<Vec<_>>(),
         [1]
     );
     assert_eq!(
-        bench.sync().len(),
+        harness.sync().len(),
         1,
         "the second was written while the first was synced"
     );
 }
 
 #[test]
-fn in_class_replicated_the_write_is_enough_and_the_sync_follows_within_its_interval() {
-    let mut bench = Bench::new(Durability::Replicated);
-    let request = bench.request(batch_of(2, None));
-    assert_eq!(stored(&bench.append(request)[0].1), (0, 1, false));
+fn with_replicated_durability_the_write_suffices_and_a_sync_follows() {
+    let mut harness = Harness::new(Durability::Replicated);
+    let request = harness.request(batch_of(2, None));
+    assert_eq!(stored(&harness.append(request)[0].1), (0, 1, false));
     let wants_sync = |outputs: Vec<Output>| {
         outputs
             .iter()
             .any(|output| matches!(output, Output::NeedSync))
     };
-    bench.now.monotonic_ms += 9_999;
-    assert!(!wants_sync(bench.turn([Input::Tick])));
-    bench.now.monotonic_ms += 1;
-    assert!(wants_sync(bench.turn([Input::Tick])));
+    harness.now.monotonic_ms += 9_999;
+    assert!(!wants_sync(harness.step([Input::Tick])));
+    harness.now.monotonic_ms += 1;
+    assert!(wants_sync(harness.step([Input::Tick])));
 }
 
 #[test]
-fn a_retry_of_an_unsynced_batch_is_not_answered_before_the_sync_either() {
-    let mut bench = Bench::new(Durability::Fsync);
+fn a_retry_of_an_unsynced_batch_also_waits_for_the_sync() {
+    let mut harness = Harness::new(Durability::Fsync);
     let producer = ProducerIdentity {
         id: 9,
         epoch: 0,
         base_sequence: 0,
     };
     for _ in 0..2 {
-        let request = bench.request(batch_of(2, Some(producer)));
-        assert!(bench.append(request).is_empty());
+        let request = harness.request(batch_of(2, Some(producer)));
+        assert!(harness.append(request).is_empty());
     }
-    let answers = bench.sync();
-    let outcomes: Vec<_> = answers.iter().map(|(_, result)| stored(result)).collect();
+    let responses = harness.sync();
+    let outcomes: Vec<_> = responses.iter().map(|(_, result)| stored(result)).collect();
     assert_eq!(outcomes, [(0, 1, false), (0, 1, true)]);
-    assert_eq!(bench.replica.log().end(), Offset::new(2), "stored once");
+    assert_eq!(harness.replica.log().end(), Offset::new(2), "stored once");
 }
 
 #[test]
-fn sequences_epochs_and_bytes_of_a_producer_are_held_to_their_order() {
-    let mut bench = Bench::new(Durability::Replicated);
+fn producer_sequences_and_epochs_are_enforced() {
+    let mut harness = Harness::new(Durability::Replicated);
     let at = |id, epoch, base_sequence| {
         Some(ProducerIdentity {
             id,
@@ -290,15 +290,15 @@ fn sequences_epochs_and_bytes_of_a_producer_are_held_to_their_order() {
         })
     };
     let mut send = |batch| {
-        let request = bench.request(batch);
-        bench.append(request).remove(0).1
+        let request = harness.request(batch);
+        harness.append(request).remove(0).1
     };
     assert_eq!(
         send(batch_of(1, at(9, 0, 5))),
-        Err(Refusal::UnknownProducer)
+        Err(Rejection::UnknownProducer)
     );
     send(batch_of(2, at(9, 0, 0))).unwrap();
-    let gap = Refusal::OutOfOrder {
+    let gap = Rejection::OutOfOrder {
         expected: 2,
         got: 4,
     };
@@ -306,31 +306,31 @@ fn sequences_epochs_and_bytes_of_a_producer_are_held_to_their_order() {
     send(batch_of(1, at(9, 1, 0))).unwrap();
     assert_eq!(
         send(batch_of(1, at(9, 0, 2))),
-        Err(Refusal::Fenced { current_epoch: 1 })
+        Err(Rejection::Fenced { current_epoch: 1 })
     );
 }
 
 #[test]
 fn a_conditional_append_needs_the_offset_unless_it_is_a_retry() {
-    let mut bench = Bench::new(Durability::Replicated);
+    let mut harness = Harness::new(Durability::Replicated);
     let producer = Some(ProducerIdentity {
         id: 9,
         epoch: 0,
         base_sequence: 0,
     });
     let mut send = |batch, expected| {
-        let mut request = bench.request(batch);
+        let mut request = harness.request(batch);
         request.expected_offset = Some(Offset::new(expected));
-        bench.append(request).remove(0).1
+        harness.append(request).remove(0).1
     };
-    let mismatch = Refusal::OffsetMismatch {
+    let mismatch = Rejection::OffsetMismatch {
         expected: Offset::new(1),
         actual: Offset::ZERO,
     };
     assert_eq!(send(batch_of(1, None), 1), Err(mismatch));
     assert_eq!(stored(&send(batch_of(1, producer), 0)), (0, 0, false));
     assert_eq!(stored(&send(batch_of(1, producer), 0)), (0, 0, true));
-    let mismatch = Refusal::OffsetMismatch {
+    let mismatch = Rejection::OffsetMismatch {
         expected: Offset::ZERO,
         actual: Offset::new(1),
     };
@@ -342,167 +342,170 @@ fn a_conditional_append_needs_the_offset_unless_it_is_a_retry() {
 }
 
 #[test]
-fn after_a_refusal_the_rest_of_the_window_is_refused_and_answers_keep_the_order() {
-    let mut bench = Bench::new(Durability::Fsync);
+fn a_rejection_fails_the_rest_of_the_window_and_responses_stay_in_order() {
+    let mut harness = Harness::new(Durability::Fsync);
     let stream = OrderStream(1);
-    let send = |bench: &mut Bench, window, position, batch| {
-        let mut request = bench.request(batch);
+    let send = |harness: &mut Harness, window, position, batch| {
+        let mut request = harness.request(batch);
         request.order = Some(Order {
             stream,
             window,
             position,
         });
-        bench.append(request)
+        harness.append(request)
     };
     let unknown = Some(ProducerIdentity {
         id: 9,
         epoch: 0,
         base_sequence: 5,
     });
-    assert!(send(&mut bench, 0, 0, batch_of(1, None)).is_empty());
+    assert!(send(&mut harness, 0, 0, batch_of(1, None)).is_empty());
     assert!(
-        send(&mut bench, 0, 1, batch_of(1, unknown)).is_empty(),
+        send(&mut harness, 0, 1, batch_of(1, unknown)).is_empty(),
         "the rejection waits in the queue"
     );
-    assert!(send(&mut bench, 0, 2, batch_of(1, None)).is_empty());
-    assert!(send(&mut bench, 1, 0, batch_of(1, None)).is_empty());
-    let answers = bench.sync();
-    let results: Vec<_> = answers
+    assert!(send(&mut harness, 0, 2, batch_of(1, None)).is_empty());
+    assert!(send(&mut harness, 1, 0, batch_of(1, None)).is_empty());
+    let responses = harness.sync();
+    let results: Vec<_> = responses
         .into_iter()
         .map(|(_, result)| result.map(|_| ()))
         .collect();
-    let refused = [Err(Refusal::UnknownProducer), Err(Refusal::OrderBroken)];
+    let rejected = [Err(Rejection::UnknownProducer), Err(Rejection::OrderBroken)];
     assert_eq!(results[0], Ok(()));
-    assert_eq!(results[1..3], refused);
+    assert_eq!(results[1..3], rejected);
     assert_eq!(results[3], Ok(()), "a higher window is accepted");
-    assert_eq!(bench.replica.log().end(), Offset::new(2));
+    assert_eq!(harness.replica.log().end(), Offset::new(2));
 }
 
 #[test]
-fn what_the_topic_forbids_is_refused_before_anything_is_written() {
-    let mut bench = Bench::new(Durability::Replicated);
+fn batches_over_the_topics_limits_are_rejected_before_any_write() {
+    let mut harness = Harness::new(Durability::Replicated);
     let mut small = config(Durability::Replicated);
     small.message_bytes_max = 100;
-    bench.turn([Input::Configure(small)]);
-    let request = bench.request(batch_of(50, None));
-    let answer = bench.append(request).remove(0).1;
+    harness.step([Input::Configure(small)]);
+    let request = harness.request(batch_of(50, None));
+    let response = harness.append(request).remove(0).1;
     assert!(
-        matches!(answer, Err(Refusal::TooLarge { max: 100, .. })),
-        "{answer:?}"
+        matches!(response, Err(Rejection::TooLarge { max: 100, .. })),
+        "{response:?}"
     );
-    bench.now.wall_ms = START_MS - 3_600_001;
-    let request = bench.request(batch_of(1, None));
-    let answer = bench.append(request).remove(0).1;
+    harness.now.wall_ms = START_MS - 3_600_001;
+    let request = harness.request(batch_of(1, None));
+    let response = harness.append(request).remove(0).1;
     assert!(
-        matches!(answer, Err(Refusal::TimestampAhead { .. })),
-        "{answer:?}"
+        matches!(response, Err(Rejection::TimestampAhead { .. })),
+        "{response:?}"
     );
-    bench.now.wall_ms = START_MS;
-    bench.storage_full = true;
-    let request = bench.request(batch_of(1, None));
-    assert_eq!(bench.append(request).remove(0).1, Err(Refusal::StorageFull));
-    assert_eq!(bench.replica.log().end(), Offset::ZERO);
+    harness.now.wall_ms = START_MS;
+    harness.storage_full = true;
+    let request = harness.request(batch_of(1, None));
+    assert_eq!(
+        harness.append(request).remove(0).1,
+        Err(Rejection::StorageFull)
+    );
+    assert_eq!(harness.replica.log().end(), Offset::ZERO);
 }
 
 #[test]
-fn too_few_replicas_refuse_acks_all_and_hold_the_high_watermark() {
-    let mut bench = Bench::new(Durability::Replicated);
+fn too_few_replicas_reject_acks_all_and_hold_the_high_watermark() {
+    let mut harness = Harness::new(Durability::Replicated);
     let mut strict = config(Durability::Replicated);
     strict.min_in_sync = 2;
-    bench.turn([Input::Configure(strict)]);
-    let request = bench.request(batch_of(1, None));
-    let refused = Refusal::NotEnoughReplicas { in_sync: 1, min: 2 };
-    assert_eq!(bench.append(request).remove(0).1, Err(refused));
-    let mut request = bench.request(batch_of(1, None));
+    harness.step([Input::Configure(strict)]);
+    let request = harness.request(batch_of(1, None));
+    let rejected = Rejection::NotEnoughReplicas { in_sync: 1, min: 2 };
+    assert_eq!(harness.append(request).remove(0).1, Err(rejected));
+    let mut request = harness.request(batch_of(1, None));
     request.acks = Acks::Leader;
-    bench.append(request).remove(0).1.unwrap();
-    assert_eq!(bench.replica.high_watermark(), Offset::ZERO);
+    harness.append(request).remove(0).1.unwrap();
+    assert_eq!(harness.replica.high_watermark(), Offset::ZERO);
 }
 
 #[test]
-fn batches_in_a_row_are_refused_for_the_same_reason_and_taken_in_order_later() {
-    let mut bench = Bench::new(Durability::Replicated);
+fn consecutive_batches_get_the_same_transient_error_and_succeed_in_order_later() {
+    let mut harness = Harness::new(Durability::Replicated);
     let mut settings = config(Durability::Replicated);
     settings.min_in_sync = 2;
-    bench.turn([Input::Configure(settings.clone())]);
-    let send = |bench: &mut Bench, base_sequence| {
+    harness.step([Input::Configure(settings.clone())]);
+    let send = |harness: &mut Harness, base_sequence| {
         let producer = ProducerIdentity {
             id: 7,
             epoch: 0,
             base_sequence,
         };
-        let mut request = bench.request(batch_of(1, Some(producer)));
-        request.duplicate_if = DuplicateIf::SameSequences;
-        bench.append(request).remove(0).1
+        let mut request = harness.request(batch_of(1, Some(producer)));
+        request.duplicate_match = DuplicateMatch::SameSequences;
+        harness.append(request).remove(0).1
     };
-    let refused = Refusal::NotEnoughReplicas { in_sync: 1, min: 2 };
+    let rejected = Rejection::NotEnoughReplicas { in_sync: 1, min: 2 };
     for sequence in 0..3 {
-        assert_eq!(send(&mut bench, sequence), Err(refused.clone()));
+        assert_eq!(send(&mut harness, sequence), Err(rejected.clone()));
     }
     settings.min_in_sync = 1;
-    bench.turn([Input::Configure(settings)]);
+    harness.step([Input::Configure(settings)]);
     for sequence in 0..3 {
-        send(&mut bench, sequence).unwrap();
+        send(&mut harness, sequence).unwrap();
     }
-    assert_eq!(bench.replica.log().end(), Offset::new(3));
+    assert_eq!(harness.replica.log().end(), Offset::new(3));
 }
 
 #[test]
-fn when_storage_fails_what_was_written_is_unknown_and_nothing_more_is_taken() {
-    let mut bench = Bench::new(Durability::Fsync);
-    let request = bench.request(batch_of(1, None));
-    bench.append(request);
-    let job = bench.replica.take_sync_job().unwrap();
-    let failed = answers(bench.turn([Input::Abandon]));
-    assert_eq!(failed, [(1, Err(Refusal::OutcomeUnknown))]);
+fn a_storage_failure_makes_outcomes_unknown_and_blocks_appends() {
+    let mut harness = Harness::new(Durability::Fsync);
+    let request = harness.request(batch_of(1, None));
+    harness.append(request);
+    let job = harness.replica.take_sync_job().unwrap();
+    let failed = responses(harness.step([Input::Abandon]));
+    assert_eq!(failed, [(1, Err(Rejection::OutcomeUnknown))]);
     assert!(
-        answers(bench.turn([Input::Synced(job.end)])).is_empty(),
+        responses(harness.step([Input::Synced(job.end)])).is_empty(),
         "a late sync is ignored"
     );
-    let request = bench.request(batch_of(1, None));
+    let request = harness.request(batch_of(1, None));
     assert_eq!(
-        bench.append(request).remove(0).1,
-        Err(Refusal::StorageFailed)
+        harness.append(request).remove(0).1,
+        Err(Rejection::StorageFailed)
     );
 }
 
 #[test]
-fn deleted_records_are_answered_when_the_new_start_is_durable() {
-    let mut bench = Bench::new(Durability::Replicated);
-    let request = bench.request(batch_of(5, None));
-    bench.append(request);
-    let delete = |bench: &mut Bench, before: Option<u64>| {
-        bench.next_ticket += 1;
-        let ticket = Ticket(bench.next_ticket);
-        bench.turn([Input::DeleteRecords {
+fn delete_records_completes_once_the_new_start_is_durable() {
+    let mut harness = Harness::new(Durability::Replicated);
+    let request = harness.request(batch_of(5, None));
+    harness.append(request);
+    let delete = |harness: &mut Harness, before: Option<u64>| {
+        harness.next_ticket += 1;
+        let ticket = Ticket(harness.next_ticket);
+        harness.step([Input::DeleteRecords {
             ticket,
             before: before.map(Offset::new),
         }])
     };
-    let above = Refusal::AboveHighWatermark {
-        asked: Offset::new(6),
+    let above = Rejection::AboveHighWatermark {
+        requested: Offset::new(6),
         high_watermark: Offset::new(5),
     };
-    assert_eq!(answers(delete(&mut bench, Some(6))), [(2, Err(above))]);
+    assert_eq!(responses(delete(&mut harness, Some(6))), [(2, Err(above))]);
     let start = |outputs: Vec<Output>| {
         outputs.into_iter().find_map(|output| match output {
             Output::MoveStart(job) => Some(job),
             _ => None,
         })
     };
-    let unsynced = start(delete(&mut bench, Some(3)));
+    let unsynced = start(delete(&mut harness, Some(3)));
     assert!(
         unsynced.is_none(),
         "the log start must not pass the synced end"
     );
-    let sync = bench.replica.take_sync_job().unwrap();
+    let sync = harness.replica.take_sync_job().unwrap();
     sync.run().unwrap();
-    let job = start(bench.turn([Input::Synced(sync.end)])).expect("the log start moves");
+    let job = start(harness.step([Input::Synced(sync.end)])).expect("the log start moves");
     job.run().unwrap();
-    let done = answers(bench.turn([Input::StartMoved(job.log_start)]));
+    let done = responses(harness.step([Input::StartMoved(job.log_start)]));
     assert_eq!(done, [(3, Ok(Outcome::StartMoved(Offset::new(3))))]);
-    assert_eq!(bench.replica.log().log_start(), Offset::new(3));
-    let again = answers(delete(&mut bench, Some(2)));
+    assert_eq!(harness.replica.log().log_start(), Offset::new(3));
+    let again = responses(delete(&mut harness, Some(2)));
     assert_eq!(
         again,
         [(4, Ok(Outcome::StartMoved(Offset::new(3))))],
@@ -511,24 +514,24 @@ fn deleted_records_are_answered_when_the_new_start_is_durable() {
 }
 
 #[test]
-fn whoever_hears_of_a_stored_record_finds_it() {
+fn an_acknowledged_record_is_already_readable() {
     for durability in [Durability::Fsync, Durability::Replicated] {
-        let mut bench = Bench::new(durability);
-        let first = bench.request(batch_of(1, None));
-        bench.append(first);
-        bench.sync();
-        let append = bench.request(batch_of(1, None));
-        let mut outputs = bench.turn([Input::Append(append)]);
-        if let Some(job) = bench.replica.take_sync_job() {
+        let mut harness = Harness::new(durability);
+        let first = harness.request(batch_of(1, None));
+        harness.append(first);
+        harness.sync();
+        let append = harness.request(batch_of(1, None));
+        let mut outputs = harness.step([Input::Append(append)]);
+        if let Some(job) = harness.replica.take_sync_job() {
             job.run().unwrap();
             outputs = match durability {
-                Durability::Fsync => bench.turn([Input::Synced(job.end)]),
+                Durability::Fsync => harness.step([Input::Synced(job.end)]),
                 Durability::Replicated => outputs,
             };
         }
-        let place = |wanted: fn(&Output) -> bool| outputs.iter().position(wanted);
-        let published = place(|output| matches!(output, Output::Published)).unwrap();
-        let answered = place(|output| matches!(output, Output::Complete(..))).unwrap();
-        assert!(published < answered, "{durability:?}");
+        let position_of = |wanted: fn(&Output) -> bool| outputs.iter().position(wanted);
+        let published = position_of(|output| matches!(output, Output::Publish)).unwrap();
+        let completed = position_of(|output| matches!(output, Output::Complete(..))).unwrap();
+        assert!(published < completed, "{durability:?}");
     }
 }

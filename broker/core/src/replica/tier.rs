@@ -16,8 +16,8 @@ use headwater_log::planted::{self, Bug};
 use headwater_log::{LocalRetention, LogError, LogView, SealedSegment};
 use headwater_record::{LeaderEpoch, Offset};
 
-use super::effect::{Output, TurnContext};
 use super::local::LocalLog;
+use super::messages::{Output, StepContext};
 
 /// The view of a replica that the tier's planner and uploader use.
 #[derive(Clone)]
@@ -38,7 +38,7 @@ pub struct TierView {
     /// Sealed segments on the local disk that end at or below `limit`, oldest first.
     pub sealed: Vec<SealedSegment>,
     /// Total size of the segments after `sealed`.
-    pub rest_bytes: u64,
+    pub remaining_bytes: u64,
 }
 
 /// An unclean election, after which the tier may hold different records than the leader's log.
@@ -67,7 +67,7 @@ impl LocalLog {
             end: self.log.end(),
             leader_epoch,
             view: self.log.view(),
-            rest_bytes: self.log.bytes_from(sealed_end),
+            remaining_bytes: self.log.bytes_from(sealed_end),
             sealed,
         }
     }
@@ -79,15 +79,15 @@ impl LocalLog {
         planted::instead(Bug::UploadUnsynced, durable, self.log.end())
     }
 
-    pub(super) fn tiered(
+    pub(super) fn on_tier_head(
         &mut self,
-        context: &TurnContext,
+        context: &StepContext,
         in_tier: Range<Offset>,
         eager: bool,
         outputs: &mut Vec<Output>,
     ) {
         self.in_tier = in_tier;
-        self.eager = eager;
+        self.eager_local_deletion = eager;
         if (eager || context.storage_full) && !self.failed {
             self.drop_tiered(context, outputs);
         }
@@ -114,11 +114,11 @@ impl LocalLog {
     }
 
     /// Resets the log to the end of the tier. Blocking.
-    pub(super) fn begin_behind_tier(&mut self) -> Result<(), LogError> {
+    pub(super) fn reset_to_tier_end(&mut self) -> Result<(), LogError> {
         if !self.is_behind_tier() || self.failed {
             return Ok(());
         }
-        self.begin_anew(self.in_tier.start, self.in_tier.end, &[])?;
+        self.reset(self.in_tier.start, self.in_tier.end, &[])?;
         self.conflicts_with_tier = false;
         Ok(())
     }
@@ -140,8 +140,8 @@ impl LocalLog {
 
     /// Applies local retention. On a full disk, all tiered copies are deleted to keep accepting
     /// writes.
-    pub(super) fn drop_tiered(&mut self, context: &TurnContext, outputs: &mut Vec<Output>) {
-        let keep = if self.eager || context.storage_full {
+    pub(super) fn drop_tiered(&mut self, context: &StepContext, outputs: &mut Vec<Output>) {
+        let retention = if self.eager_local_deletion || context.storage_full {
             LocalRetention {
                 ms: None,
                 bytes: Some(0),
@@ -158,7 +158,10 @@ impl LocalLog {
         };
         let uploadable_end = self.uploadable_end();
         let tiered_end = planted::instead(Bug::DropBeforeHead, self.tiered_end(), uploadable_end);
-        let Some(to) = self.log.plan_local_retention(context.now, tiered_end, keep) else {
+        let Some(to) = self
+            .log
+            .plan_local_retention(context.now, tiered_end, retention)
+        else {
             return;
         };
         assert!(

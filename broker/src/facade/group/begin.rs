@@ -1,6 +1,6 @@
 //! Determines where a member starts reading its assigned partitions.
 
-use headwater_core::group::{Answer, Caller, CommittedOffset, GroupKey, Progress, Request};
+use headwater_core::group::{Caller, CommittedOffset, GroupKey, Progress, Request, Response};
 use headwater_core::ids::TopicId;
 use headwater_core::reason::Reason;
 use headwater_log::PartitionKey;
@@ -47,7 +47,7 @@ impl Broker {
             partitions: Some(partitions),
         };
         let mut beginning = Beginning::default();
-        let Answer::Offsets(progress) = self.ask_group(principal, group, request).await? else {
+        let Response::Offsets(progress) = self.ask_group(principal, group, request).await? else {
             return Ok(beginning);
         };
         let mut chosen = Vec::new();
@@ -55,16 +55,16 @@ impl Broker {
             let progress = progress.without_sentinel();
             let resume_at = match &progress {
                 Progress::Committed(committed) => Position::Offset(committed.offset.to_i64()),
-                Progress::Added => Position::Earliest,
-                Progress::Nowhere => start,
+                Progress::NewPartition => Position::Earliest,
+                Progress::NoOffset => start,
             };
             let Some(partition) = self.way_by_key(principal, key) else {
                 beginning.elsewhere.extend(self.elsewhere(key, resume_at));
                 continue;
             };
             let place = match progress {
-                Progress::Nowhere => start,
-                Progress::Committed(_) | Progress::Added => Position::Earliest,
+                Progress::NoOffset => start,
+                Progress::Committed(_) | Progress::NewPartition => Position::Earliest,
             };
             let resolved = self.resolve_at(&partition, place).await;
             if matches!(&resolved, Err(error) if self.is_failover(error)) {
@@ -78,8 +78,8 @@ impl Broker {
                     let readable = bounds.log_start..=bounds.high_watermark;
                     committed.offset.clamp(*readable.start(), *readable.end())
                 }),
-                Progress::Added => resolved.map(|resolved| resolved.offset),
-                Progress::Nowhere => {
+                Progress::NewPartition => resolved.map(|resolved| resolved.offset),
+                Progress::NoOffset => {
                     let offset = resolved.map(|resolved| resolved.offset);
                     if let Ok(offset) = &offset {
                         chosen.push((key, *offset));
@@ -92,7 +92,7 @@ impl Broker {
         if !chosen.is_empty() {
             let commit = |(key, offset)| (key, CommittedOffset::at(offset));
             let commit = Request::Commit {
-                by: Some(member.clone()),
+                caller: Some(member.clone()),
                 offsets: chosen.into_iter().map(commit).collect(),
             };
             // The commit is rejected for a partition that has since been revoked; the next

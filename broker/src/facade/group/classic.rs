@@ -1,14 +1,15 @@
 //! Groups that use Kafka's classic protocol, in which the members assign the partitions themselves.
 //!
 //! The error code decides what such a client does next. It follows from the
-//! [`Reason`](headwater_core::reason::Reason), or from the [`Refusal`] variant where one reason
+//! [`Reason`](headwater_core::reason::Reason), or from the [`Rejection`] variant where one reason
 //! covers several codes.
 
 use headwater_core::group::classic::{
-    Answer as ClassicAnswer, Caller, Join, Joined, Leaver, Request as ClassicRequest, Sync, Synced,
+    Caller, Join, Joined, LeavingMember, Request as ClassicRequest, Response as ClassicAnswer,
+    Sync, Synced,
 };
 use headwater_core::group::limits::MEMBER_ID_BYTES_MAX;
-use headwater_core::group::{Answer, CommittedOffset, GroupKey, MemberId, Refusal, Request};
+use headwater_core::group::{CommittedOffset, GroupKey, MemberId, Rejection, Request, Response};
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
@@ -20,7 +21,7 @@ use crate::facade::Broker;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ClassicJoin {
     /// The member was assigned an id and must rejoin with it. Returned only if it set
-    /// [`Join::id_first`].
+    /// [`Join::require_known_member_id`].
     IdGiven(MemberId),
     Joined(Box<Joined>),
 }
@@ -39,7 +40,7 @@ impl Broker {
         let join = Box::new(join);
         let request = ClassicRequest::Join { join, new_id };
         match self.wait_for_classic(principal, group, request).await? {
-            ClassicAnswer::IdGiven(id) => Ok(ClassicJoin::IdGiven(id)),
+            ClassicAnswer::MemberIdRequired(id) => Ok(ClassicJoin::IdGiven(id)),
             ClassicAnswer::Joined(joined) => Ok(ClassicJoin::Joined(joined)),
             other => unreachable!("unexpected response to a join: {other:?}"),
         }
@@ -76,8 +77,8 @@ impl Broker {
         &self,
         principal: &Principal,
         group: &GroupKey,
-        leavers: Vec<Leaver>,
-    ) -> Result<Vec<Result<(), Refusal>>, BrokerError> {
+        leavers: Vec<LeavingMember>,
+    ) -> Result<Vec<Result<(), Rejection>>, BrokerError> {
         let request = ClassicRequest::Leave(leavers);
         match self.ask_classic(principal, group, request).await? {
             ClassicAnswer::Left(left) => Ok(left),
@@ -92,8 +93,11 @@ impl Broker {
         group: &GroupKey,
         by: Caller,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
-    ) -> Result<Vec<Result<(), Refusal>>, BrokerError> {
-        let request = ClassicRequest::Commit { by, offsets };
+    ) -> Result<Vec<Result<(), Rejection>>, BrokerError> {
+        let request = ClassicRequest::Commit {
+            caller: by,
+            offsets,
+        };
         match self.ask_classic(principal, group, request).await? {
             ClassicAnswer::Committed(results) => Ok(results),
             other => unreachable!("unexpected response to a commit: {other:?}"),
@@ -124,7 +128,7 @@ impl Broker {
     ) -> Result<ClassicAnswer, BrokerError> {
         let request = Request::Classic(request);
         match self.ask_group(principal, group, request).await? {
-            Answer::Classic(answer) => Ok(answer),
+            Response::Classic(answer) => Ok(answer),
             other => unreachable!("unexpected response to a classic request: {other:?}"),
         }
     }

@@ -1,7 +1,7 @@
 //! Describes and deletes groups, and reads, sets and deletes their committed offsets.
 
 use headwater_core::group::{
-    Answer, CommittedOffset, GroupDescription, GroupKey, Progress, Refusal, Request,
+    CommittedOffset, GroupDescription, GroupKey, Progress, Rejection, Request, Response,
 };
 use headwater_core::ids::TopicId;
 use headwater_log::PartitionKey;
@@ -25,7 +25,7 @@ impl Broker {
         group: &GroupKey,
     ) -> Result<GroupDescription, BrokerError> {
         match self.ask_group(principal, group, Request::Describe).await? {
-            Answer::Group(mut group) => {
+            Response::Group(mut group) => {
                 group
                     .offsets
                     .retain(|(key, _)| !self.hides(principal, *key));
@@ -55,7 +55,7 @@ impl Broker {
     ) -> Result<Vec<(PartitionKey, Progress)>, BrokerError> {
         let request = Request::FetchOffsets { partitions };
         match self.ask_group(principal, group, request).await? {
-            Answer::Offsets(mut offsets) => {
+            Response::Offsets(mut offsets) => {
                 offsets.retain(|(key, _)| !self.hides(principal, *key));
                 Ok(offsets)
             }
@@ -70,10 +70,13 @@ impl Broker {
         principal: &Principal,
         group: &GroupKey,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
-    ) -> Result<Vec<Result<(), Refusal>>, BrokerError> {
-        let request = Request::Commit { by: None, offsets };
+    ) -> Result<Vec<Result<(), Rejection>>, BrokerError> {
+        let request = Request::Commit {
+            caller: None,
+            offsets,
+        };
         match self.ask_group(principal, group, request).await? {
-            Answer::Partitions(results) => Ok(results),
+            Response::Partitions(results) => Ok(results),
             other => unreachable!("unexpected response to a commit: {other:?}"),
         }
     }
@@ -85,10 +88,10 @@ impl Broker {
         principal: &Principal,
         group: &GroupKey,
         partitions: Vec<PartitionKey>,
-    ) -> Result<Vec<Result<(), Refusal>>, BrokerError> {
+    ) -> Result<Vec<Result<(), Rejection>>, BrokerError> {
         let request = Request::DeleteOffsets(partitions);
         match self.ask_group(principal, group, request).await? {
-            Answer::Partitions(results) => Ok(results),
+            Response::Partitions(results) => Ok(results),
             other => unreachable!("unexpected response to an offset deletion: {other:?}"),
         }
     }

@@ -1,6 +1,6 @@
 //! Resets a group's offsets.
 
-use headwater_core::group::{CommittedOffset, GroupKey, Refusal};
+use headwater_core::group::{CommittedOffset, GroupKey, Rejection};
 use headwater_core::ids::TopicId;
 use headwater_core::reason::Reason;
 use headwater_log::PartitionKey;
@@ -44,7 +44,7 @@ impl Broker {
         match self.describe_group(principal, group).await {
             Ok(found) if !found.members.is_empty() => {
                 let (group, members) = (group.clone(), found.members.len());
-                return Err(Refusal::GroupNotEmpty { group, members }.into());
+                return Err(Rejection::GroupNotEmpty { group, members }.into());
             }
             // Offsets may be set for a group that does not exist yet.
             Err(error) if error.reason() == Reason::GroupNotFound && partitions.is_some() => {}

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{Broker as Registered, Duty, Image, Partition, Topic};
+use headwater_core::metadata::{AdminState, Broker as Registered, Image, Partition, Topic};
 
 use super::Broker;
 use crate::findings::{Finding, FindingReason as Reason};
@@ -20,7 +20,7 @@ impl Broker {
         }
         let mut findings = Vec::new();
         if !self.in_quorum() {
-            let voters = self.metadata.quorum().voters.present.len();
+            let voters = self.metadata.quorum().voters.current.len();
             let message = format!(
                 "broker {} is not in contact with a leader of the metadata quorum, which needs {} of {voters} voters",
                 self.identity.broker_id,
@@ -80,10 +80,10 @@ fn impaired(broker: &Registered) -> Option<Finding> {
 fn drained(image: &Image, broker: &Registered) -> Option<Finding> {
     let Registered { id, replicas, .. } = broker;
     let finding = |message| Finding::new(Reason::BrokerDrained, &broker.node_name, message);
-    match broker.duty {
-        Duty::Full => None,
-        Duty::Drained => Some(finding(format!("broker {id} is drained"))),
-        Duty::Leaving => {
+    match broker.admin_state {
+        AdminState::Active => None,
+        AdminState::Drained => Some(finding(format!("broker {id} is drained"))),
+        AdminState::Leaving => {
             let mut partitions = image.all_partitions();
             let is_needed = partitions.any(|(_, it)| it.final_replicas().contains(id));
             let is_awaited = |it: &Partition| it.leader.is_none() && it.replicas.contains(id);
@@ -125,7 +125,7 @@ fn replication(image: &Image) -> impl Iterator<Item = Finding> {
             && (partition.isr.len() < replicas.len() || replicas.iter().any(awaits_broker))
             && !has_too_few(topic, partition)
     });
-    let staying = image.staying_brokers().count();
+    let staying = image.remaining_brokers().count();
     // The groups topic gains replicas automatically.
     let short = Affected::find(image, |topic, _, partition| {
         let factor = topic.replication_factor as usize;

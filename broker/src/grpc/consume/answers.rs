@@ -6,7 +6,7 @@ use std::sync::Arc;
 use futures::Stream;
 use headwater_core::group::GroupEpoch;
 use headwater_core::reason::Reason;
-use headwater_core::replica::Refusal;
+use headwater_core::replica::Rejection;
 use headwater_log::PartitionKey;
 use headwater_proto::v1;
 use headwater_proto::v1::consume_response::Message;
@@ -257,7 +257,7 @@ impl Answers {
                         true => BrokerError::Refused {
                             topic: cursor.partition.topic().to_string(),
                             partition: key.index,
-                            refusal: Refusal::NotLeader,
+                            refusal: Rejection::NotLeader,
                         },
                         false => error,
                     };

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use headwater_core::group::{
-    Answer, Assignment, Caller, GroupEpoch, GroupKey, Join, Refusal, Request,
+    Assignment, Caller, GroupEpoch, GroupKey, Join, Rejection, Request, Response,
 };
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::reason::Reason;
@@ -65,10 +65,10 @@ impl Member {
         let joined = broker
             .ask_group(&principal, &group, Request::Join(Box::new(join)))
             .await?;
-        let Answer::Joined {
-            joined,
+        let Response::Joined {
+            join_epoch: joined,
             assignment,
-            kept,
+            retained: kept,
         } = joined
         else {
             unreachable!("a join always returns an assignment");
@@ -78,7 +78,7 @@ impl Member {
             caller: Caller {
                 member,
                 instance,
-                joined,
+                join_epoch: joined,
                 epoch,
             },
             broker,
@@ -164,7 +164,7 @@ impl Member {
         coordinator.is_some_and(|coordinator| coordinator != self.broker.id())
     }
 
-    async fn ask(&self, request: Request) -> Result<Answer, BrokerError> {
+    async fn ask(&self, request: Request) -> Result<Response, BrokerError> {
         self.broker
             .ask_group(&self.principal, &self.group, request)
             .await
@@ -194,7 +194,7 @@ impl Member {
     async fn beat(&mut self) -> Result<(), BrokerError> {
         let heartbeat = self.ask(Request::Heartbeat(self.caller.clone())).await;
         let followed = match heartbeat {
-            Ok(Answer::Heartbeat(Some(assignment))) if assignment.epoch > self.told => {
+            Ok(Response::Heartbeat(Some(assignment))) if assignment.epoch > self.told => {
                 self.follow(assignment, &HashMap::new()).await
             }
             heartbeat => heartbeat.map(drop),
@@ -285,13 +285,13 @@ impl Member {
         if !self.reads.contains(&key) {
             let image = self.broker.image();
             let topic = image.topic_by_id(TopicId(key.topic));
-            let refusal = topic.map(|topic| Refusal::NotAssigned {
+            let refusal = topic.map(|topic| Rejection::NotAssigned {
                 topic: topic.name.clone(),
                 partition: PartitionIdx(key.index),
                 member: self.caller.member.clone(),
             });
             return Err(refusal
-                .unwrap_or(Refusal::UnknownPartition { partition: key })
+                .unwrap_or(Rejection::UnknownPartition { partition: key })
                 .into());
         }
         let resolved = self.broker.resolve(vec![Ok((partition, position))]).await;

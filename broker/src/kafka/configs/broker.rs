@@ -35,7 +35,7 @@ pub(super) fn of_cluster(caller: &Caller) -> Vec<DescribeConfigsResourceResult> 
 
 fn topic_defaults(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let image = caller.broker.image();
-    let two_in_sync = image.wants_two_in_sync(image.default_replication_factor());
+    let two_in_sync = image.default_min_in_sync_is_two(image.default_replication_factor());
     let defaults = Defaults::new(caller, two_in_sync);
     let entries = KAFKA_KEYS.iter().filter_map(|key| {
         let entry = entry(key.broker_key?, key.syntax.into(), defaults.synonyms(key));

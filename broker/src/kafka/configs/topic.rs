@@ -76,7 +76,7 @@ pub(in crate::kafka) fn of_topic(
     caller: &Caller,
     topic: &Topic,
 ) -> impl Iterator<Item = DescribeConfigsResourceResult> {
-    let defaults = Defaults::new(caller, topic.two_in_sync);
+    let defaults = Defaults::new(caller, topic.default_min_in_sync_is_two);
     let mut config = topic.config.clone();
     // The native setting may be true without a tier, and has no effect then.
     let has_tier = caller.settings.tier.is_some();

@@ -2,7 +2,7 @@
 //! conflict with the leader's.
 
 use headwater_core::ids::TopicId;
-use headwater_core::replica::{Agreement, Disposal};
+use headwater_core::replica::{Disposal, LogMatch};
 use headwater_log::{Log, LogError, PartitionKey};
 
 use super::Reconciler;
@@ -50,7 +50,7 @@ impl Reconciler {
             if published.role_epoch != partition.leader_epoch {
                 continue;
             }
-            match Disposal::of(partition, self.own, published.agreement) {
+            match Disposal::decide(partition, self.own, published.agreement) {
                 Disposal::Keep => continue,
                 Disposal::Delete => self.delete_removed(key),
                 Disposal::Reset => {
@@ -73,8 +73,8 @@ impl Reconciler {
         has_trash
     }
 
-    fn conflict(&self, key: PartitionKey, agreement: Agreement) -> Option<Finding> {
-        let Agreement::LeaderLacks { from, committed } = agreement else {
+    fn conflict(&self, key: PartitionKey, agreement: LogMatch) -> Option<Finding> {
+        let LogMatch::LeaderLacks { from, committed } = agreement else {
             return None;
         };
         let topic = self.image.topic_by_id(TopicId(key.topic))?;

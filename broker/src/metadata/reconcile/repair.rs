@@ -22,7 +22,7 @@ impl Reconciler {
         let handles = self.registry.handles().into_iter();
         let open = handles.filter_map(|handle| match handle.published()?.view.is_damaged() {
             true => Some((handle.key, Condition::Damaged)),
-            false => Some((handle.key, Condition::Sound)),
+            false => Some((handle.key, Condition::Healthy)),
         });
         let unopened = self.unopened.iter().map(|key| (*key, Condition::Unopened));
         let (mut conditions, mut discarded) = (Vec::new(), Vec::new());

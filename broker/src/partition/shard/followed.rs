@@ -16,7 +16,13 @@ impl Shard {
         if let Some(slot) = self.slots.get_mut(&key) {
             slot.reports.retain(|(peer, _)| peer.broker != by.broker);
             slot.reports.push((by, fetch));
-            self.push(key, Input::Fetched { by, fetch });
+            self.push(
+                key,
+                Input::Fetched {
+                    follower: by,
+                    fetch,
+                },
+            );
         }
     }
 

@@ -71,7 +71,13 @@ impl Shard {
         let reports = slot.reports.clone();
         self.push(key, role.into());
         for (by, fetch) in reports {
-            self.push(key, Input::Fetched { by, fetch });
+            self.push(
+                key,
+                Input::Fetched {
+                    follower: by,
+                    fetch,
+                },
+            );
         }
         self.take_turns();
         self.publish(key);

@@ -107,7 +107,7 @@ impl Bench {
         }
     }
 
-    fn append(&self) -> Result<Outcome, Refusal> {
+    fn append(&self) -> Result<Outcome, Rejection> {
         self.handle.append_one()
     }
 
@@ -149,7 +149,7 @@ fn config() -> ReplicaConfig {
         durability: Durability::Fsync,
         message_bytes_max: 1 << 20,
         timestamp_ahead_ms_max: 3_600_000,
-        timestamp_behind_ms_max: None,
+        timestamp_age_ms_max: None,
         min_in_sync: 1,
         background_sync_ms: 10_000,
         uses_reserve: false,

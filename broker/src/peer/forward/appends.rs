@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use headwater_core::ids::BrokerId;
-use headwater_core::replica::{Append, OrderStream, Refusal};
+use headwater_core::replica::{Append, OrderStream, Rejection};
 use headwater_log::PartitionKey;
 use headwater_proto::framing::{Receiving, call};
 use headwater_proto::internal::v1;
@@ -48,7 +48,7 @@ impl Forwarding {
             acks: append.acks,
             expected_offset: append.expected_offset,
             order: append.order,
-            duplicate_if: append.duplicate_if,
+            duplicate_if: append.duplicate_match,
             pipeline: append.pipeline,
         };
         let handed = Handed::Batch(Box::new(HandedBatch {
@@ -105,7 +105,7 @@ async fn run(
 /// It was never sent: whoever looks for the leader again may try again.
 fn refuse(handed: Handed) {
     if let Handed::Batch(handed) = handed {
-        handed.reply.send(Err(Refusal::NotLeader));
+        handed.reply.send(Err(Rejection::NotLeader));
     }
 }
 
@@ -175,7 +175,7 @@ async fn send(
                                 Ok((result, _)) => result,
                                 Err(error) => {
                                     tracing::error!(%leader, %error, "cannot decode the result of a forwarded append");
-                                    Err(Refusal::OutcomeUnknown)
+                                    Err(Rejection::OutcomeUnknown)
                                 }
                             });
                         }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_core::group::{Answer, GroupKey, Input, Refusal, Request};
+use headwater_core::group::{GroupKey, Input, Rejection, Request, Response};
 use headwater_core::ids::{BrokerId, PartitionIdx};
 use headwater_core::replica::Ticket;
 use headwater_proto::internal::v1;
@@ -60,7 +60,7 @@ impl Forwarding {
         broker: BrokerId,
         partition: PartitionIdx,
         question: GroupQuestion,
-    ) -> Result<Answer, Refusal> {
+    ) -> Result<Response, Rejection> {
         let (request, question) = self.encoding().encode(question);
         let asked = v1::AskCoordinatorRequest {
             partition: partition.0 as i32,
@@ -68,7 +68,7 @@ impl Forwarding {
             request,
         };
         let Ok(channel) = self.channel(broker) else {
-            return Err(Refusal::NotCoordinator);
+            return Err(Rejection::NotCoordinator);
         };
         let mut service =
             ForwardServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_BYTES_MAX);
@@ -79,17 +79,17 @@ impl Forwarding {
                     Ok((result, _)) => result,
                     Err(error) => {
                         tracing::error!(%broker, %error, "cannot decode the response of a group coordinator");
-                        Err(Refusal::NotCoordinator)
+                        Err(Rejection::NotCoordinator)
                     }
                 }
             }
             Err(status) if is_codec_failure(status.code()) => {
                 tracing::error!(%broker, %status, "a forwarded group request or its response is malformed or too large");
-                Err(Refusal::NotCoordinator)
+                Err(Rejection::NotCoordinator)
             }
             Err(status) => {
                 tracing::info!(%broker, %status, "cannot reach the group's coordinator");
-                Err(Refusal::NotCoordinator)
+                Err(Rejection::NotCoordinator)
             }
         }
     }

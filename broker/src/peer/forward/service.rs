@@ -7,7 +7,7 @@ use futures::{Stream, stream as streams};
 use headwater_core::group;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::reason::Reason;
-use headwater_core::replica::{Order, OrderStream, Refusal};
+use headwater_core::replica::{Order, OrderStream, Rejection};
 use headwater_log::PartitionKey;
 use headwater_proto::framing::Receiving;
 use headwater_proto::internal::v1;
@@ -58,7 +58,7 @@ pub(crate) trait ForwardHandler: Send + Sync {
         &self,
         partition: PartitionIdx,
         request: GroupQuestion,
-    ) -> Result<group::Answer, group::Refusal>;
+    ) -> Result<group::Response, group::Rejection>;
 }
 
 /// `ForwardService`, without the generated server, which would copy batches.
@@ -143,7 +143,7 @@ impl ForwardServer {
             let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize);
             let batch = batch.map_err(|error| refused(Reason::InvalidBatch, error.to_string()))?;
             let Some(partition) = self.broker.partition_by_key(key) else {
-                let result = Err(Refusal::NotLeader);
+                let result = Err(Rejection::NotLeader);
                 drop(replies.send(StreamReply { slot, result }));
                 continue;
             };

@@ -6,7 +6,7 @@ mod relay;
 
 use headwater_core::ids::{BrokerEpoch, PartitionIdx};
 use headwater_core::metadata::{Command, Image, TopicConfig, UpdateTopic};
-use headwater_core::replica::{Acks, Agreement, Peer, Refusal};
+use headwater_core::replica::{Acks, LogMatch, Peer, Rejection};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 use uuid::Uuid;
@@ -39,7 +39,7 @@ fn a_follower_takes_over_its_leaders_log_byte_for_byte() {
         appended_ms(&leader.shown(key(0)))
     );
     let refused = nodes.run(follower.append(key(0), Acks::All, 1));
-    assert_eq!(refused, Err(Refusal::NotLeader));
+    assert_eq!(refused, Err(Rejection::NotLeader));
 }
 
 #[test]
@@ -130,7 +130,7 @@ fn a_replica_that_is_taken_away_leaves_nothing_and_one_that_is_new_begins_where_
     nodes.carry_out(&image);
     assert!(follower.has_files(key(0)), "until the leader has confirmed");
     while follower.handle(key(0)).is_some() {
-        nodes.run(follower.until(key(0), |shown| shown.agreement == Agreement::Confirmed));
+        nodes.run(follower.until(key(0), |shown| shown.agreement == LogMatch::Confirmed));
         follower.dispose();
     }
     assert!(!follower.has_files(key(0)));

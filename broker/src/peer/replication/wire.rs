@@ -34,7 +34,7 @@ pub(super) fn fetch(said: &Said) -> v1::ReplicateFetch {
         stored_end: fetch.stored_end.to_i64(),
         asks,
         log_start: fetch.log_start.map(Offset::to_i64),
-        refused_truncation: fetch.refused_truncation.map(Offset::to_i64),
+        refused_truncation: fetch.rejected_truncation.map(Offset::to_i64),
         leaving: fetch.is_leaving,
     }
 }
@@ -49,7 +49,7 @@ pub(super) fn said(fetch: &v1::ReplicateFetch) -> Result<Said, WireError> {
             last_epoch: fetch.last_epoch.map(epoch).transpose()?,
             stored_end: offset(fetch.stored_end)?,
             log_start: fetch.log_start.map(offset).transpose()?,
-            refused_truncation: fetch.refused_truncation.map(offset).transpose()?,
+            rejected_truncation: fetch.refused_truncation.map(offset).transpose()?,
             is_leaving: fetch.leaving,
         },
         asks: fetch.asks,
@@ -90,7 +90,7 @@ pub(super) fn answered(answer: v1::ReplicateAnswer) -> Result<Answered, WireErro
             // The response does not depend on the remaining fields.
             stored_end: from,
             log_start: None,
-            refused_truncation: None,
+            rejected_truncation: None,
             is_leaving: false,
         };
         return Ok(Answered {

@@ -28,7 +28,7 @@ fn open_on(disk: &SimDisk, reserve: &str) -> anyhow::Result<Data> {
     let disk: Arc<dyn Disk> = Arc::new(disk.clone());
     let mut identity = Identity::open(disk.clone(), StorageId(Uuid::from_u128(1)), "boot")?;
     let cluster = ClusterId(Uuid::from_u128(2));
-    identity.form(cluster)?;
+    identity.bind_cluster(cluster)?;
     let directory = Directory {
         disk,
         identity,

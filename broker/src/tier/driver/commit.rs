@@ -92,7 +92,7 @@ async fn propose(
         heads: heads.collect(),
     };
     let judged = metadata.propose(command).await;
-    let refused = judged.map_err(|error| error.to_string())?.refused;
+    let refused = judged.map_err(|error| error.to_string())?.rejected;
     let refused = refused.into_iter();
     Ok(refused.map(|(key, why)| (key, why.to_string())).collect())
 }

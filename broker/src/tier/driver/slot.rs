@@ -70,7 +70,7 @@ pub(super) fn log_state(view: &TierView) -> LogState {
         local_start: view.local_start,
         committed: view.limit,
         sealed: view.sealed.clone(),
-        active_bytes: view.rest_bytes,
+        active_bytes: view.remaining_bytes,
     }
 }
 

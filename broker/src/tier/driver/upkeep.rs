@@ -47,7 +47,7 @@ impl Driver {
         }
         let (snapshots, writing) = (&self.snapshots, &self.writing);
         let is_busy = |id| writing.contains_key(&id) || snapshots.is_writing(id);
-        let tombstones = image.tombstones();
+        let tombstones = image.deleted_topics();
         let tiered = tombstones.filter_map(|(id, tombstone)| tombstone.tiered.then_some(id));
         if let Some(topic) = self.deleted.plan(tiered, grace_ms, now_ms, is_busy) {
             self.delete(image, topic);

@@ -101,7 +101,7 @@ async fn a_deleted_topic_leaves_no_object_and_its_tombstone_goes_after_the_objec
         ..v1::DeleteTopicRequest::default()
     };
     harness.topics.delete_topic(request).await.unwrap();
-    assert_eq!(harness.broker.image().tombstones().count(), 1);
+    assert_eq!(harness.broker.image().deleted_topics().count(), 1);
     let of_others = |bucket: &Bucket| {
         let keys = bucket.server.keys().into_iter();
         let keys = keys.filter(|key| is_segment(key) || key.contains("/topic-"));
@@ -113,7 +113,7 @@ async fn a_deleted_topic_leaves_no_object_and_its_tombstone_goes_after_the_objec
     // An upload that was in flight during the deletion arrives late, and is deleted too.
     assert!(deleted.elapsed() < Duration::from_secs(20));
     WAIT.until("the tombstone goes", async || {
-        harness.broker.image().tombstones().count() == 0
+        harness.broker.image().deleted_topics().count() == 0
     })
     .await;
     // The marker is removed only after a full grace period without objects.

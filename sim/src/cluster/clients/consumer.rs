@@ -4,7 +4,7 @@ use headwater_core::ids::BrokerId;
 use headwater_log::PartitionKey;
 use headwater_record::{Batch, LeaderEpoch, Offset, batches};
 
-use super::Answer;
+use super::Response;
 use crate::cluster::network::Message;
 use crate::cluster::simulation::{Event, Simulation};
 
@@ -27,7 +27,7 @@ pub(in crate::cluster) struct Read {
     request: u64,
 }
 
-pub(in crate::cluster) struct ReadAnswer {
+pub(in crate::cluster) struct ReadResponse {
     read: Read,
     /// `None` if the broker is not the leader.
     found: Option<Found>,
@@ -100,20 +100,20 @@ impl Simulation {
                     .collect(),
             })
         });
-        self.answer(Answer::Read(ReadAnswer {
+        self.answer(Response::Read(ReadResponse {
             read,
             found,
             leader,
         }));
     }
 
-    pub(in crate::cluster) fn has_read(&mut self, answer: ReadAnswer) {
+    pub(in crate::cluster) fn has_read(&mut self, response: ReadResponse) {
         let other = self.any_broker();
-        let ReadAnswer {
+        let ReadResponse {
             read,
             found,
             leader,
-        } = answer;
+        } = response;
         let consumer = &mut self.consumers[read.consumer];
         if consumer.request != read.request {
             return;

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 
 use bytes::Bytes;
 use headwater_core::ids::BrokerId;
-use headwater_core::replica::{Acks, Append, DuplicateIf, PipelinePosition, Refusal, Ticket};
+use headwater_core::replica::{Acks, Append, DuplicateMatch, PipelinePosition, Rejection, Ticket};
 use headwater_log::PartitionKey;
 use headwater_record::{Batch, BatchBuilder, Compression, Offset, ProducerIdentity, Record};
 
@@ -84,7 +84,7 @@ pub(in crate::cluster) struct Produce {
 pub(in crate::cluster) struct Produced {
     pub(in crate::cluster) by: BrokerId,
     pub(in crate::cluster) produce: Produce,
-    pub(in crate::cluster) result: Result<Offset, Refusal>,
+    pub(in crate::cluster) result: Result<Offset, Rejection>,
     /// The leader, as far as the broker knows.
     pub(in crate::cluster) leader: Option<BrokerId>,
 }
@@ -97,9 +97,9 @@ impl Produce {
             acks: self.acks,
             expected_offset: None,
             order: None,
-            duplicate_if: match self.pipeline {
-                PipelinePosition::Unknown => DuplicateIf::SameBytes,
-                _ => DuplicateIf::SameSequences,
+            duplicate_match: match self.pipeline {
+                PipelinePosition::Unknown => DuplicateMatch::SameBytes,
+                _ => DuplicateMatch::SameSequences,
             },
             pipeline: self.pipeline,
         }
@@ -294,23 +294,23 @@ impl Simulation {
             }
             // The response is stale. The newer attempt gets its own.
             (Err(_), None) => return,
-            (Err(Refusal::OutcomeUnknown), _) if producer.id.is_none() => {
+            (Err(Rejection::OutcomeUnknown), _) if producer.id.is_none() => {
                 producer.sent.remove(at);
             }
-            (Err(Refusal::UnknownProducer), _) if producer.kind == Kind::Kafka => {
+            (Err(Rejection::UnknownProducer), _) if producer.kind == Kind::Kafka => {
                 producer.sent[at].attempt = None;
                 producer.sent[at].was_rejected = true;
             }
-            (Err(Refusal::NotLeader), _) => {
+            (Err(Rejection::NotLeader), _) => {
                 producer.asks = leader.filter(|leader| *leader != by).unwrap_or(other);
                 producer.sent[at].attempt = None;
             }
             (
                 Err(
-                    Refusal::OutOfOrder { .. }
-                    | Refusal::UnknownProducer
-                    | Refusal::SequenceReused { .. }
-                    | Refusal::Fenced { .. },
+                    Rejection::OutOfOrder { .. }
+                    | Rejection::UnknownProducer
+                    | Rejection::SequenceReused { .. }
+                    | Rejection::Fenced { .. },
                 ),
                 Some(Attempt {
                     was_first: true, ..

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use headwater_core::group::classic::Answer as Said;
-use headwater_core::group::{Answer, Input, MemberId, Progress, Refusal, Request};
+use headwater_core::group::classic::Response as Said;
+use headwater_core::group::{Input, MemberId, Progress, Rejection, Request, Response};
 use headwater_core::replica::Ticket;
 use headwater_log::PartitionKey;
 
@@ -69,7 +69,7 @@ impl Simulation {
         };
         self.classic.open.insert(ticket.0, open);
         if !self.is_coordinated() {
-            return self.say_classic(ticket, Err(Refusal::NotCoordinator));
+            return self.say_classic(ticket, Err(Rejection::NotCoordinator));
         }
         let (group, request) = (self.classic.groups[group].key.clone(), asked.request);
         self.tell(Input::Request {
@@ -108,7 +108,7 @@ impl Simulation {
             open.filter(|(_, open)| open.place == place && open.connection < member.connection);
         let gone: Vec<_> = gone.map(|(ticket, _)| Ticket(*ticket)).collect();
         for ticket in gone {
-            self.tell(Input::GivenUp(ticket));
+            self.tell(Input::Cancelled(ticket));
         }
     }
 
@@ -123,13 +123,13 @@ impl Simulation {
     pub(in crate::groups) fn say_classic(
         &mut self,
         ticket: Ticket,
-        result: Result<Answer, Refusal>,
+        result: Result<Response, Rejection>,
     ) {
         let open = self.classic.open.remove(&ticket.0);
         let open = open.expect("each question is answered once");
         let wrong = match &result {
-            Ok(answer) => self.check_answer(&open, answer),
-            Err(Refusal::OtherGeneration {
+            Ok(response) => self.check_answer(&open, response),
+            Err(Rejection::IllegalGeneration {
                 generation,
                 current,
                 ..
@@ -157,21 +157,21 @@ impl Simulation {
     }
 
     /// Returns the invariant that a response violates, if any.
-    fn check_answer(&mut self, open: &Open, answer: &Answer) -> Option<String> {
+    fn check_answer(&mut self, open: &Open, response: &Response) -> Option<String> {
         let group = self.classic.members[open.place].group;
         let check = &mut self.classic.check;
-        match (answer, &open.question) {
-            (Answer::Classic(Said::Joined(joined)), _) => {
+        match (response, &open.question) {
+            (Response::Classic(Said::Joined(joined)), _) => {
                 check.joined(group, joined.generation, place_of(&joined.leader))
             }
-            (Answer::Classic(Said::Synced(synced)), Question::Sync(generation)) => {
+            (Response::Classic(Said::Synced(synced)), Question::Sync(generation)) => {
                 // A static member that returned during the join phase may have an empty assignment.
                 let bytes = &synced.assignment;
                 let number = (!bytes.is_empty()).then(|| read_assignment(bytes).0)?;
                 check.synced(group, *generation, number)
             }
             (
-                Answer::Classic(Said::Committed(results)),
+                Response::Classic(Said::Committed(results)),
                 Question::Commit {
                     number,
                     generation,
@@ -188,7 +188,7 @@ impl Simulation {
                 }
                 check.committed(group, *generation)
             }
-            (Answer::Offsets(offsets), _) => {
+            (Response::Offsets(offsets), _) => {
                 for (partition, progress) in offsets {
                     let number = match progress {
                         Progress::Committed(committed) => {
@@ -197,7 +197,7 @@ impl Simulation {
                             committed.metadata.parse().expect("it was a number")
                         }
                         _ if !self.topics.has(*partition) => continue,
-                        Progress::Nowhere | Progress::Added => 0,
+                        Progress::NoOffset | Progress::NewPartition => 0,
                     };
                     let least = open.least.get(partition).copied().unwrap_or_default();
                     let share = (FIRST_NUMBER + group, *partition);

@@ -4,10 +4,12 @@
 use std::collections::BTreeMap;
 
 use headwater_core::group::classic::{
-    Answer as Said, Caller, GenerationId, Join, Joined, Leaver, Protocol, Request as Ask, Sync,
+    Caller, GenerationId, Join, Joined, LeavingMember, Protocol, Request as Ask, Response as Said,
+    Sync,
 };
 use headwater_core::group::{
-    Answer, Client, CommittedOffset, InstanceId, MemberId, Progress, Refusal, Request, Subscription,
+    Client, CommittedOffset, InstanceId, MemberId, Progress, Rejection, Request, Response,
+    Subscription,
 };
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
@@ -186,8 +188,8 @@ impl Simulation {
                 name: "range".to_owned(),
                 metadata: Default::default(),
             }],
-            subscription: Subscription::of_topics(topics).expect("a few topics"),
-            id_first,
+            subscription: Subscription::from_topics(topics).expect("a few topics"),
+            require_known_member_id: id_first,
             can_skip_assignment: true,
         };
         let new_id = MemberId::new(&format!("{name}-{place}-{number}")).expect("an id");
@@ -214,7 +216,7 @@ impl Simulation {
         }
         let member = &self.classic.members[place];
         let sync = Sync {
-            by: member.caller(joined.member.clone()),
+            caller: member.caller(joined.member.clone()),
             protocol_type: None,
             protocol: None,
             assignments,
@@ -277,7 +279,10 @@ impl Simulation {
             generation: member.generation,
             places,
         };
-        let request = Request::Classic(Ask::Commit { by, offsets });
+        let request = Request::Classic(Ask::Commit {
+            caller: by,
+            offsets,
+        });
         self.ask_classic(place, question, request);
     }
 
@@ -286,7 +291,7 @@ impl Simulation {
         let member = &self.classic.members[place];
         if let Some(id) = member.id.clone() {
             let instance = member.instance.clone();
-            let leaver = Leaver::Member { id, instance };
+            let leaver = LeavingMember::Member { id, instance };
             let request = Request::Classic(Ask::Leave(vec![leaver]));
             self.ask_classic(place, Question::Leave, request);
         }
@@ -306,44 +311,46 @@ impl Simulation {
         }
         member.asked_ms = None;
         match said.result {
-            Ok(Answer::Classic(Said::IdGiven(id))) => member.id = Some(id),
-            Ok(Answer::Classic(Said::Joined(joined))) => {
+            Ok(Response::Classic(Said::MemberIdRequired(id))) => member.id = Some(id),
+            Ok(Response::Classic(Said::Joined(joined))) => {
                 member.id = Some(joined.member.clone());
                 member.generation = joined.generation;
                 // A restarted leader no longer knows which partitions it assigned before.
                 member.divided = joined.skip_assignment.then(Vec::new);
                 member.step = Step::Sync(joined);
             }
-            Ok(Answer::Classic(Said::Synced(synced))) => {
+            Ok(Response::Classic(Said::Synced(synced))) => {
                 member.step = match synced.assignment.is_empty() {
                     true => Step::Read,
                     false => Step::Fetch(read_assignment(&synced.assignment).1),
                 };
             }
-            Ok(Answer::Offsets(offsets)) => {
+            Ok(Response::Offsets(offsets)) => {
                 let group = FIRST_NUMBER + member.group;
                 for (partition, progress) in offsets {
                     let next = match progress {
                         Progress::Committed(committed) => committed.offset.get(),
-                        Progress::Nowhere | Progress::Added => 0,
+                        Progress::NoOffset | Progress::NewPartition => 0,
                     };
                     self.check.begins((group, partition), next);
                     member.reading.insert(partition, next);
                 }
                 member.step = Step::Read;
             }
-            Ok(_) | Err(Refusal::NotCoordinator | Refusal::StorageFull) => {}
-            Err(Refusal::RebalanceInProgress { .. }) => member.join_again(),
-            Err(Refusal::OtherGeneration { .. }) => {
+            Ok(_) | Err(Rejection::NotCoordinator | Rejection::StorageFull) => {}
+            Err(Rejection::RebalanceInProgress { .. }) => member.join_again(),
+            Err(Rejection::IllegalGeneration { .. }) => {
                 member.reading.clear();
                 member.join_again();
             }
-            Err(Refusal::UnknownMember { .. } | Refusal::FencedInstance { .. }) => {
+            Err(Rejection::UnknownMember { .. } | Rejection::FencedInstance { .. }) => {
                 member.id = None;
                 member.reading.clear();
                 member.join_again();
             }
-            Err(refusal) => self.check.fail(format!("classic {place} hears {refusal}")),
+            Err(rejection) => self
+                .check
+                .fail(format!("classic {place} hears {rejection}")),
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Messages between classic members and the broker.
 
-use headwater_core::group::classic::{Assigned, GenerationId};
-use headwater_core::group::{Answer, Refusal, Request};
+use headwater_core::group::classic::{GenerationId, MemberAssignment};
+use headwater_core::group::{Rejection, Request, Response};
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
@@ -33,17 +33,17 @@ pub(in crate::groups) struct ClassicAsked {
 #[derive(Debug)]
 pub(in crate::groups) struct ClassicSaid {
     pub(super) connection: u64,
-    pub(super) result: Result<Answer, Refusal>,
+    pub(super) result: Result<Response, Rejection>,
 }
 
 /// Encodes a member's assignment: the number of the whole assignment, and the member's partitions.
-pub(super) fn write_assignment(number: u64, partitions: Vec<PartitionKey>) -> Assigned {
+pub(super) fn write_assignment(number: u64, partitions: Vec<PartitionKey>) -> MemberAssignment {
     let mut bytes = number.to_be_bytes().to_vec();
     for partition in &partitions {
         bytes.extend(partition.topic.as_bytes());
         bytes.extend(partition.index.to_be_bytes());
     }
-    Assigned {
+    MemberAssignment {
         bytes: bytes.into(),
         partitions,
     }

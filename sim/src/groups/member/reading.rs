@@ -61,7 +61,7 @@ impl Simulation {
             .iter()
             .map(|(partition, at)| (*partition, offset(*at)));
         let request = Request::Commit {
-            by: Some(self.members[place].caller()),
+            caller: Some(self.members[place].caller()),
             offsets: offsets.collect(),
         };
         let question = Question::Commit {
@@ -164,8 +164,8 @@ impl Simulation {
                 Progress::Committed(committed) => {
                     self.read(place, partition, committed.offset.get())
                 }
-                Progress::Added => self.read(place, partition, 0),
-                Progress::Nowhere => ends.push((partition, self.topics.end(partition))),
+                Progress::NewPartition => self.read(place, partition, 0),
+                Progress::NoOffset => ends.push((partition, self.topics.end(partition))),
             }
         }
         self.members[place].asking = !ends.is_empty();

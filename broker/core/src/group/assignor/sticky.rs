@@ -2,21 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Division, Shared};
+use super::{SubscribedTopic, TargetAssignment};
 use crate::ids::PartitionIdx;
 
 /// An assignment under construction.
-struct Shares<'t> {
-    topics: &'t [Shared],
+struct AssignmentBuilder<'t> {
+    topics: &'t [SubscribedTopic],
     /// Keyed by member index.
-    shares: BTreeMap<usize, Share>,
+    members: BTreeMap<usize, MemberPartitions>,
     /// `(load, member)` pairs, least loaded first.
     by_load: BTreeSet<(usize, usize)>,
 }
 
 /// The partitions assigned to one member.
 #[derive(Default)]
-struct Share {
+struct MemberPartitions {
     /// Number of partitions.
     load: usize,
     /// Partition indexes by topic index. No list is empty.
@@ -26,64 +26,68 @@ struct Share {
 /// Keeps current owners and gives unowned partitions to the least loaded subscriber. Then moves
 /// single partitions off the most loaded members while that improves the balance. An assignment
 /// that is already balanced does not change.
-pub(super) fn divide(topics: &[Shared], present: &Division) -> Division {
-    let mut shares = Shares::new(topics);
-    let mut free = Vec::new();
-    for (number, topic) in topics.iter().enumerate() {
+pub(super) fn assign(topics: &[SubscribedTopic], current: &TargetAssignment) -> TargetAssignment {
+    let mut builder = AssignmentBuilder::new(topics);
+    let mut unassigned = Vec::new();
+    for (topic_index, topic) in topics.iter().enumerate() {
         for (partition, key) in (0..).zip(topic.keys()) {
-            match present.get(&key) {
+            match current.get(&key) {
                 Some(member) if topic.members.binary_search(member).is_ok() => {
-                    shares.give(*member, number, partition);
+                    builder.add(*member, topic_index, partition);
                 }
-                _ => free.push((number, partition)),
+                _ => unassigned.push((topic_index, partition)),
             }
         }
     }
-    for (topic, partition) in free {
-        let (_, member) = shares.least_loaded(topic);
-        shares.give(member, topic, partition);
+    for (topic, partition) in unassigned {
+        let (_, member) = builder.least_loaded(topic);
+        builder.add(member, topic, partition);
     }
-    while shares.move_one() {}
-    shares.division()
+    while builder.move_one() {}
+    builder.build()
 }
 
-impl Shares<'_> {
-    fn new(topics: &[Shared]) -> Shares<'_> {
+impl AssignmentBuilder<'_> {
+    fn new(topics: &[SubscribedTopic]) -> AssignmentBuilder<'_> {
         let members: BTreeSet<_> = topics.iter().flat_map(|topic| &topic.members).collect();
-        Shares {
+        AssignmentBuilder {
             topics,
-            shares: members
+            members: members
                 .iter()
-                .map(|&&member| (member, Share::default()))
+                .map(|&&member| (member, MemberPartitions::default()))
                 .collect(),
             by_load: members.iter().map(|&&member| (0, member)).collect(),
         }
     }
 
-    fn give(&mut self, member: usize, topic: usize, partition: u32) {
-        let share = self.shares.entry(member).or_default();
-        share.partitions.entry(topic).or_default().push(partition);
-        share.load += 1;
-        self.by_load.remove(&(share.load - 1, member));
-        self.by_load.insert((share.load, member));
+    fn add(&mut self, member: usize, topic: usize, partition: u32) {
+        let member_state = self.members.entry(member).or_default();
+        member_state
+            .partitions
+            .entry(topic)
+            .or_default()
+            .push(partition);
+        member_state.load += 1;
+        self.by_load.remove(&(member_state.load - 1, member));
+        self.by_load.insert((member_state.load, member));
     }
 
-    fn take(&mut self, member: usize, topic: usize) -> u32 {
-        let share = self
-            .shares
+    fn remove_one(&mut self, member: usize, topic: usize) -> u32 {
+        let member_state = self
+            .members
             .get_mut(&member)
             .expect("every member has an entry");
-        let partitions = share
+        let partitions = member_state
             .partitions
             .get_mut(&topic)
             .expect("the member owns a partition of the topic");
         let partition = partitions.pop().expect("partition lists are never empty");
         if partitions.is_empty() {
-            share.partitions.remove(&topic);
+            member_state.partitions.remove(&topic);
         }
-        share.load -= 1;
-        self.by_load.remove(&(share.load + 1, member));
-        self.by_load.insert((share.load, member));
+        member_state.load -= 1;
+        self.by_load.remove(&(member_state.load + 1, member));
+        self.by_load.insert((member_state.load, member));
         partition
     }
 
@@ -94,8 +98,8 @@ impl Shares<'_> {
             .get(topic)
             .map_or(&[][..], |topic| &topic.members);
         let mut subscribed = self.by_load.iter();
-        let found = subscribed.find(|(_, member)| members.binary_search(member).is_ok());
-        *found.expect("a topic has at least one subscriber")
+        let least_loaded = subscribed.find(|(_, member)| members.binary_search(member).is_ok());
+        *least_loaded.expect("a topic has at least one subscriber")
     }
 
     /// Moves one partition from the most loaded member possible to a subscriber with at least two
@@ -108,24 +112,24 @@ impl Shares<'_> {
             .rev()
             .take_while(|(load, _)| least + 1 < *load);
         let mut moves = candidates.flat_map(|&(load, from)| {
-            let share = self.shares.get(&from).into_iter();
-            let topics = share.flat_map(|share| share.partitions.keys());
+            let member_state = self.members.get(&from).into_iter();
+            let topics = member_state.flat_map(|member_state| member_state.partitions.keys());
             topics.map(move |&topic| (load, from, topic))
         });
-        let better = moves.find(|&(load, _, topic)| self.least_loaded(topic).0 + 1 < load);
-        let Some((_, from, topic)) = better else {
+        let best_move = moves.find(|&(load, _, topic)| self.least_loaded(topic).0 + 1 < load);
+        let Some((_, from, topic)) = best_move else {
             return false;
         };
         let (_, to) = self.least_loaded(topic);
-        let partition = self.take(from, topic);
-        self.give(to, topic, partition);
+        let partition = self.remove_one(from, topic);
+        self.add(to, topic, partition);
         true
     }
 
-    fn division(&self) -> Division {
-        let mut division = Division::new();
-        for (member, share) in &self.shares {
-            for (&topic, partitions) in &share.partitions {
+    fn build(&self) -> TargetAssignment {
+        let mut assignment = TargetAssignment::new();
+        for (member, member_state) in &self.members {
+            for (&topic, partitions) in &member_state.partitions {
                 let topic = self
                     .topics
                     .get(topic)
@@ -134,9 +138,9 @@ impl Shares<'_> {
                 let keys = partitions
                     .iter()
                     .map(|&index| topic.partition(PartitionIdx(index)));
-                division.extend(keys.map(|key| (key, *member)));
+                assignment.extend(keys.map(|key| (key, *member)));
             }
         }
-        division
+        assignment
     }
 }

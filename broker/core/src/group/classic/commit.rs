@@ -3,11 +3,11 @@
 use headwater_log::PartitionKey;
 use headwater_log::planted::{self, Bug};
 
-use super::effect::{Answer, Caller};
 use super::group::Phase;
+use super::messages::{Caller, Response};
 use crate::group::coordinator::Coordinator;
-use crate::group::effect::Refusal;
 use crate::group::key::GroupKey;
+use crate::group::messages::Rejection;
 use crate::group::offsets::Committer;
 use crate::group::state::CommittedOffset;
 
@@ -19,15 +19,15 @@ impl Coordinator {
         key: &GroupKey,
         caller: &Caller,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
-    ) -> Result<Answer, Refusal> {
-        match self.hear_classic(key, caller) {
+    ) -> Result<Response, Rejection> {
+        match self.renew_classic_session(key, caller) {
             Err(_) if planted::instead(Bug::ClassicCommitUnchecked, false, true) => {}
             Ok(Phase::Completing) => {
-                return Err(Refusal::RebalanceInProgress { group: key.clone() });
+                return Err(Rejection::RebalanceInProgress { group: key.clone() });
             }
-            heard => drop(heard?),
+            result => drop(result?),
         }
         let results = self.store_offsets(key, &Committer::Classic, offsets)?;
-        Ok(Answer::Committed(results))
+        Ok(Response::Committed(results))
     }
 }

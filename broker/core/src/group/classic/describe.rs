@@ -2,7 +2,7 @@
 
 use super::group::{ClassicGroup, Phase};
 use crate::group::description::{
-    Agreed, ClassicTexts, GroupState, GroupSummary, MemberDescription,
+    ClassicPayloads, ClassicProtocol, GroupState, GroupSummary, MemberDescription,
 };
 
 impl ClassicGroup {
@@ -18,7 +18,7 @@ impl ClassicGroup {
             state,
             members: self.members.len(),
             empty_since_ms: None,
-            agreed: Some(Agreed {
+            classic_protocol: Some(ClassicProtocol {
                 protocol_type: self.protocol_type.clone(),
                 protocol: self.protocol.clone(),
             }),
@@ -37,7 +37,7 @@ impl ClassicGroup {
             epoch: self.epoch,
             assigned: member.assigned.partitions.clone(),
             revoking: Vec::new(),
-            classic: Some(ClassicTexts {
+            classic: Some(ClassicPayloads {
                 metadata: member.metadata(&self.protocol),
                 assignment: member.assigned.bytes.clone(),
             }),

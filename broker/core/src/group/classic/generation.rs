@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use headwater_log::PartitionKey;
 
-use super::effect::Assigned;
+use super::messages::MemberAssignment;
 use crate::group::key::{GroupEpoch, InstanceId, MemberId};
 use crate::group::state::Client;
 use crate::group::subscription::Subscription;
@@ -18,20 +18,20 @@ pub(in crate::group) struct Generation {
     pub(in crate::group) protocol_type: String,
     pub(in crate::group) protocol: String,
     pub(in crate::group) leader: MemberId,
-    pub(in crate::group) members: BTreeMap<MemberId, Share>,
+    pub(in crate::group) members: BTreeMap<MemberId, GenerationMember>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(in crate::group) struct Share {
-    pub(in crate::group) profile: Profile,
+pub(in crate::group) struct GenerationMember {
+    pub(in crate::group) profile: MemberProfile,
     /// The member's metadata for the generation's protocol.
     pub(in crate::group) metadata: Bytes,
-    pub(in crate::group) assigned: Assigned,
+    pub(in crate::group) assigned: MemberAssignment,
 }
 
 /// The protocol-independent properties of a member.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(in crate::group) struct Profile {
+pub(in crate::group) struct MemberProfile {
     pub(in crate::group) instance: Option<InstanceId>,
     pub(in crate::group) client: Client,
     pub(in crate::group) session_timeout_ms: u32,
@@ -46,23 +46,26 @@ impl Generation {
     /// Approximate memory use. The encoded form is smaller.
     pub(in crate::group) fn bytes(&self) -> usize {
         let members = self.members.values();
-        let members = members
-            .map(|share| share.profile.bytes() + share.metadata.len() + share.assigned.size());
+        let members = members.map(|member_state| {
+            member_state.profile.bytes()
+                + member_state.metadata.len()
+                + member_state.assigned.size()
+        });
         self.protocol_type.len() + self.protocol.len() + members.sum::<usize>()
     }
 }
 
-impl Profile {
+impl MemberProfile {
     /// Approximate memory use of a member, excluding its metadata and assignment.
     pub(super) fn bytes(&self) -> usize {
         let instance = self.instance.as_ref();
         let instance = instance.map_or(0, |instance| instance.as_str().len());
-        let texts = instance + self.client.id.len() + self.client.address.len();
-        MEMBER_BYTES + texts + self.subscription.bytes()
+        let strings = instance + self.client.id.len() + self.client.address.len();
+        MEMBER_BYTES + strings + self.subscription.bytes()
     }
 }
 
-impl Assigned {
+impl MemberAssignment {
     /// Size of the opaque bytes plus the decoded partitions.
     pub(super) fn size(&self) -> usize {
         self.bytes.len() + self.partitions.len() * size_of::<PartitionKey>()

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
-use super::effect::{Assigned, Join, Joined, JoinedMember, Protocol, Synced};
-use super::generation::{Generation, Profile, Share};
+use super::generation::{Generation, GenerationMember, MemberProfile};
+use super::messages::{Join, Joined, JoinedMember, MemberAssignment, Protocol, Synced};
 use crate::group::key::{GroupEpoch, InstanceId, MemberId};
 use crate::names::TopicName;
 use crate::replica::Ticket;
@@ -16,10 +16,10 @@ pub(in crate::group) enum Phase {
     /// Waiting for members to join. Times are monotonic.
     Preparing {
         /// Deadline of the join phase. Members that have not joined by then are left out.
-        until_ms: u64,
-        /// Set only in the initial rebalance, in which each new member extends `until_ms`: the
+        deadline_ms: u64,
+        /// Set only in the initial rebalance, in which each new member extends `deadline_ms`: the
         /// limit of those extensions.
-        first_until_ms: Option<u64>,
+        initial_deadline_ms: Option<u64>,
     },
     /// Waiting for the leader's assignment.
     Completing,
@@ -40,42 +40,42 @@ pub(in crate::group) struct ClassicGroup {
     pub(super) leader: Option<MemberId>,
     pub(in crate::group) members: BTreeMap<MemberId, Member>,
     /// Ids issued to members that have not yet joined with them, and their monotonic expiry times.
-    pub(super) named: BTreeMap<MemberId, u64>,
+    pub(super) pending_members: BTreeMap<MemberId, u64>,
     /// The memory that the coordinator has accounted to this group.
-    pub(super) counted_bytes: usize,
+    pub(super) accounted_bytes: usize,
 }
 
 #[derive(Debug)]
 pub(in crate::group) struct Member {
-    pub(super) profile: Profile,
+    pub(super) profile: MemberProfile,
     pub(super) protocols: Vec<Protocol>,
-    pub(super) assigned: Assigned,
+    pub(super) assigned: MemberAssignment,
     /// The member's pending join or sync request.
-    pub(super) waiting: Option<Ticket>,
+    pub(super) pending_request: Option<Ticket>,
     /// Whether the id has been sent to the client.
-    pub(super) knows_its_id: bool,
+    pub(super) id_delivered: bool,
     /// Monotonic time of the last heartbeat or other request.
-    pub(super) heard_ms: u64,
+    pub(super) last_heartbeat_ms: u64,
     /// Monotonic time at which the member is removed despite heartbeats, because it has not synced
     /// or never received its id.
-    pub(super) tolerated_until_ms: Option<u64>,
+    pub(super) evict_at_ms: Option<u64>,
 }
 
 /// Lower bound on the rebalance timeout. No member can rejoin faster.
-const REBALANCE_TIMEOUT_LEAST_MS: u32 = 1_000;
+const REBALANCE_TIMEOUT_MIN_MS: u32 = 1_000;
 /// Memory use of a pending member id.
-const NAMED_BYTES: usize = 160;
+const PENDING_MEMBER_BYTES: usize = 160;
 
 impl Member {
     pub(super) fn new(join: Join, now_ms: u64) -> Member {
         Member {
             profile: profile(&join),
             protocols: join.protocols,
-            assigned: Assigned::default(),
-            waiting: None,
-            knows_its_id: false,
-            heard_ms: now_ms,
-            tolerated_until_ms: None,
+            assigned: MemberAssignment::default(),
+            pending_request: None,
+            id_delivered: false,
+            last_heartbeat_ms: now_ms,
+            evict_at_ms: None,
         }
     }
 
@@ -86,51 +86,53 @@ impl Member {
         self.profile = profile(&join);
         self.profile.instance = join.instance.or(instance);
         self.protocols = join.protocols;
-        self.heard_ms = now_ms;
+        self.last_heartbeat_ms = now_ms;
     }
 
-    pub(super) fn knows(&self, protocol: &str) -> bool {
-        self.protocols.iter().any(|known| known.name == protocol)
+    pub(super) fn supports(&self, protocol: &str) -> bool {
+        self.protocols
+            .iter()
+            .any(|supported| supported.name == protocol)
     }
 
     /// Returns the member's metadata for `protocol`.
     pub(super) fn metadata(&self, protocol: &str) -> Bytes {
-        let mut known = self.protocols.iter();
-        let known = known.find(|known| known.name == protocol);
-        known.map_or_else(Bytes::new, |known| known.metadata.clone())
+        let mut supported = self.protocols.iter();
+        let supported = supported.find(|supported| supported.name == protocol);
+        supported.map_or_else(Bytes::new, |supported| supported.metadata.clone())
     }
 
     /// Returns when the member expires unless it sends a heartbeat. The session timeout starts no
     /// earlier than `sessions_start_ms`. A member with a pending request does not expire, because
     /// its connection is alive.
-    pub(super) fn gone_ms(&self, heard_from_ms: u64) -> Option<u64> {
-        if self.waiting.is_some() {
+    pub(super) fn expires_at_ms(&self, sessions_start_ms: u64) -> Option<u64> {
+        if self.pending_request.is_some() {
             return None;
         }
         let timeout_ms = u64::from(self.profile.session_timeout_ms);
-        let silent_ms = self.heard_ms.max(heard_from_ms) + timeout_ms;
-        Some(silent_ms.min(self.tolerated_until_ms.unwrap_or(u64::MAX)))
+        let session_end_ms = self.last_heartbeat_ms.max(sessions_start_ms) + timeout_ms;
+        Some(session_end_ms.min(self.evict_at_ms.unwrap_or(u64::MAX)))
     }
 
     /// Approximate size of the profile plus the largest protocol metadata.
     pub(super) fn metadata_bytes(&self) -> usize {
         let protocols = self.protocols.iter();
-        let longest = protocols.map(|known| known.metadata.len()).max();
+        let longest = protocols.map(|protocol| protocol.metadata.len()).max();
         self.profile.bytes() + longest.unwrap_or_default()
     }
 
     /// Approximate memory use.
     pub(super) fn bytes(&self) -> usize {
         let protocols = self.protocols.iter();
-        let protocols = protocols.map(|known| known.name.len() + known.metadata.len());
+        let protocols = protocols.map(|protocol| protocol.name.len() + protocol.metadata.len());
         self.profile.bytes() + protocols.sum::<usize>() + self.assigned.size()
     }
 }
 
-fn profile(join: &Join) -> Profile {
-    Profile {
+fn profile(join: &Join) -> MemberProfile {
+    MemberProfile {
         instance: join.instance.clone(),
-        client: join.client.clone().cut(),
+        client: join.client.clone().truncated(),
         session_timeout_ms: join.session_timeout_ms,
         rebalance_timeout_ms: join.rebalance_timeout_ms,
         subscription: join.subscription.clone(),
@@ -141,40 +143,40 @@ impl ClassicGroup {
     /// Restores a group from its persisted generation. If the group's `epoch` differs from the
     /// generation's, a later generation had begun and its outcome is unknown, so a rebalance
     /// starts.
-    pub(in crate::group) fn restored(
-        written: &Generation,
+    pub(in crate::group) fn restore(
+        persisted: &Generation,
         epoch: GroupEpoch,
         now_ms: u64,
     ) -> ClassicGroup {
-        let member = |(id, share): (&MemberId, &Share)| {
+        let member = |(id, member_state): (&MemberId, &GenerationMember)| {
             let member = Member {
-                profile: share.profile.clone(),
+                profile: member_state.profile.clone(),
                 protocols: vec![Protocol {
-                    name: written.protocol.clone(),
-                    metadata: share.metadata.clone(),
+                    name: persisted.protocol.clone(),
+                    metadata: member_state.metadata.clone(),
                 }],
-                assigned: share.assigned.clone(),
-                waiting: None,
-                knows_its_id: true,
-                heard_ms: now_ms,
-                tolerated_until_ms: None,
+                assigned: member_state.assigned.clone(),
+                pending_request: None,
+                id_delivered: true,
+                last_heartbeat_ms: now_ms,
+                evict_at_ms: None,
             };
             (id.clone(), member)
         };
         let mut group = ClassicGroup {
             phase: Phase::Stable,
             epoch,
-            protocol_type: written.protocol_type.clone(),
-            protocol: written.protocol.clone(),
-            leader: Some(written.leader.clone()),
-            members: written.members.iter().map(member).collect(),
-            named: BTreeMap::new(),
-            counted_bytes: 0,
+            protocol_type: persisted.protocol_type.clone(),
+            protocol: persisted.protocol.clone(),
+            leader: Some(persisted.leader.clone()),
+            members: persisted.members.iter().map(member).collect(),
+            pending_members: BTreeMap::new(),
+            accounted_bytes: 0,
         };
-        if epoch != written.epoch {
+        if epoch != persisted.epoch {
             group.phase = Phase::Preparing {
-                until_ms: now_ms + group.rebalance_timeout_ms(),
-                first_until_ms: None,
+                deadline_ms: now_ms + group.rebalance_timeout_ms(),
+                initial_deadline_ms: None,
             };
         }
         group
@@ -182,20 +184,20 @@ impl ClassicGroup {
 
     /// Returns the current generation in its persistent form.
     pub(super) fn generation(&self) -> Generation {
-        let share = |(id, member): (&MemberId, &Member)| {
-            let share = Share {
+        let member_state = |(id, member): (&MemberId, &Member)| {
+            let member_state = GenerationMember {
                 profile: member.profile.clone(),
                 metadata: member.metadata(&self.protocol),
                 assigned: member.assigned.clone(),
             };
-            (id.clone(), share)
+            (id.clone(), member_state)
         };
         Generation {
             epoch: self.epoch,
             protocol_type: self.protocol_type.clone(),
             protocol: self.protocol.clone(),
             leader: self.leader().clone(),
-            members: self.members.iter().map(share).collect(),
+            members: self.members.iter().map(member_state).collect(),
         }
     }
 
@@ -208,36 +210,42 @@ impl ClassicGroup {
     }
 
     /// Whether the group has neither members nor pending members.
-    pub(super) fn is_gone(&self) -> bool {
-        self.members.is_empty() && self.named.is_empty()
+    pub(super) fn is_empty(&self) -> bool {
+        self.members.is_empty() && self.pending_members.is_empty()
     }
 
     /// Returns the static member with this instance id.
     pub(super) fn instance(&self, instance: &InstanceId) -> Option<&MemberId> {
-        let named = |member: &Member| member.profile.instance.as_ref() == Some(instance);
+        let has_instance = |member: &Member| member.profile.instance.as_ref() == Some(instance);
         let mut members = self.members.iter();
-        members.find(|(_, member)| named(member)).map(|(id, _)| id)
+        members
+            .find(|(_, member)| has_instance(member))
+            .map(|(id, _)| id)
     }
 
     /// Whether one of `protocols` is supported by all members other than `except`.
-    pub(super) fn has_common(&self, protocols: &[Protocol], except: Option<&MemberId>) -> bool {
+    pub(super) fn has_common_protocol(
+        &self,
+        protocols: &[Protocol],
+        except: Option<&MemberId>,
+    ) -> bool {
         let others = self.members.iter().filter(|(id, _)| Some(*id) != except);
         let mut protocols = protocols.iter();
         protocols.any(|protocol| {
             others
                 .clone()
-                .all(|(_, member)| member.knows(&protocol.name))
+                .all(|(_, member)| member.supports(&protocol.name))
         })
     }
 
     /// Selects the protocol that most members prefer among those that all support. Ties are broken
     /// by name.
-    pub(super) fn elected_protocol(&self) -> String {
+    pub(super) fn select_protocol(&self) -> String {
         let Some(first) = self.members.values().next() else {
             return String::new();
         };
         let names = first.protocols.iter().map(|protocol| &protocol.name);
-        let common = names.filter(|name| self.members.values().all(|member| member.knows(name)));
+        let common = names.filter(|name| self.members.values().all(|member| member.supports(name)));
         let common: BTreeSet<_> = common.collect();
         let mut votes: BTreeMap<&String, usize> = BTreeMap::new();
         for member in self.members.values() {
@@ -246,8 +254,8 @@ impl ClassicGroup {
                 *votes.entry(best).or_default() += 1;
             }
         }
-        let most = votes.into_iter().rev().max_by_key(|(_, count)| *count);
-        let (name, _) = most.expect("members share at least one protocol");
+        let winner = votes.into_iter().rev().max_by_key(|(_, count)| *count);
+        let (name, _) = winner.expect("members share at least one protocol");
         name.clone()
     }
 
@@ -255,9 +263,9 @@ impl ClassicGroup {
     /// `false` if none has joined.
     pub(super) fn elect_leader(&mut self) -> bool {
         let members = self.members.iter();
-        let mut there = members.filter(|(_, member)| member.waiting.is_some());
-        let again = there.clone().find(|(id, _)| self.leads(id));
-        let elected = again.or_else(|| there.next()).map(|(id, _)| id.clone());
+        let mut joined = members.filter(|(_, member)| member.pending_request.is_some());
+        let previous = joined.clone().find(|(id, _)| self.leads(id));
+        let elected = previous.or_else(|| joined.next()).map(|(id, _)| id.clone());
         self.leader = elected;
         self.leader.is_some()
     }
@@ -269,7 +277,7 @@ impl ClassicGroup {
         timeouts
             .max()
             .unwrap_or_default()
-            .max(REBALANCE_TIMEOUT_LEAST_MS)
+            .max(REBALANCE_TIMEOUT_MIN_MS)
             .into()
     }
 
@@ -280,19 +288,21 @@ impl ClassicGroup {
     }
 
     /// Returns the group's earliest deadline.
-    pub(in crate::group) fn due_ms(&self, heard_from_ms: u64) -> u64 {
+    pub(in crate::group) fn next_deadline_ms(&self, sessions_start_ms: u64) -> u64 {
         let members = self.members.values();
-        let gone = members.filter_map(|member| member.gone_ms(heard_from_ms));
+        let expiries = members.filter_map(|member| member.expires_at_ms(sessions_start_ms));
         let phase = match self.phase {
-            Phase::Preparing { until_ms, .. } => Some(until_ms),
+            Phase::Preparing { deadline_ms, .. } => Some(deadline_ms),
             Phase::Completing | Phase::Stable => None,
         };
-        let due = gone.chain(self.named.values().copied()).chain(phase);
+        let due = expiries
+            .chain(self.pending_members.values().copied())
+            .chain(phase);
         due.min().unwrap_or(u64::MAX)
     }
 
     /// Builds the join response for a member of the current generation.
-    pub(super) fn joined(&self, id: &MemberId) -> Joined {
+    pub(super) fn join_response(&self, id: &MemberId) -> Joined {
         Joined {
             member: id.clone(),
             generation: self.epoch.into(),
@@ -317,7 +327,7 @@ impl ClassicGroup {
     }
 
     /// Builds the sync response for an assignment.
-    pub(super) fn synced(&self, assigned: &Assigned) -> Synced {
+    pub(super) fn sync_response(&self, assigned: &MemberAssignment) -> Synced {
         Synced {
             protocol_type: self.protocol_type.clone(),
             protocol: self.protocol.clone(),
@@ -325,7 +335,7 @@ impl ClassicGroup {
         }
     }
 
-    pub(in crate::group) fn subscribed(&self) -> BTreeSet<&TopicName> {
+    pub(in crate::group) fn subscribed_topics(&self) -> BTreeSet<&TopicName> {
         let members = self.members.values();
         members
             .flat_map(|member| member.profile.subscription.topics())
@@ -335,6 +345,6 @@ impl ClassicGroup {
     /// Approximate memory use.
     pub(super) fn bytes(&self) -> usize {
         let members = self.members.values().map(Member::bytes).sum::<usize>();
-        members + self.named.len() * NAMED_BYTES
+        members + self.pending_members.len() * PENDING_MEMBER_BYTES
     }
 }

@@ -11,7 +11,7 @@ use crate::replica::Ticket;
 pub(in crate::group) struct ClassicGroups {
     groups: BTreeMap<GroupKey, ClassicGroup>,
     /// Members with a pending join or sync, by ticket number.
-    waiting: BTreeMap<u64, (GroupKey, MemberId)>,
+    pending_requests: BTreeMap<u64, (GroupKey, MemberId)>,
     bytes: usize,
 }
 
@@ -32,37 +32,46 @@ impl ClassicGroups {
 
     pub(in crate::group) fn put(&mut self, key: &GroupKey, mut group: ClassicGroup) {
         let bytes = group.bytes();
-        self.bytes = self.bytes + bytes - std::mem::replace(&mut group.counted_bytes, bytes);
-        if !group.is_gone() {
+        self.bytes = self.bytes + bytes - std::mem::replace(&mut group.accounted_bytes, bytes);
+        if !group.is_empty() {
             self.groups.insert(key.clone(), group);
         }
     }
 
     /// Drops the classic state of a group without members, which invalidates its pending member
     /// ids.
-    pub(in crate::group) fn forget(&mut self, key: &GroupKey) {
+    pub(in crate::group) fn remove(&mut self, key: &GroupKey) {
         if let Some(group) = self.groups.remove(key) {
-            self.bytes -= group.counted_bytes;
+            self.bytes -= group.accounted_bytes;
         }
     }
 
-    pub(in crate::group) fn members(&self, key: &GroupKey) -> usize {
+    pub(in crate::group) fn member_count(&self, key: &GroupKey) -> usize {
         self.groups.get(key).map_or(0, |group| group.members.len())
     }
 
     /// Registers a member's pending request.
-    pub(super) fn wait(&mut self, ticket: Ticket, key: &GroupKey, member: &MemberId) {
-        self.waiting.insert(ticket.0, (key.clone(), member.clone()));
+    pub(super) fn add_pending_request(
+        &mut self,
+        ticket: Ticket,
+        key: &GroupKey,
+        member: &MemberId,
+    ) {
+        self.pending_requests
+            .insert(ticket.0, (key.clone(), member.clone()));
     }
 
     /// Unregisters a pending request and returns its group and member.
-    pub(super) fn end_waiting(&mut self, ticket: Ticket) -> Option<(GroupKey, MemberId)> {
-        self.waiting.remove(&ticket.0)
+    pub(super) fn remove_pending_request(
+        &mut self,
+        ticket: Ticket,
+    ) -> Option<(GroupKey, MemberId)> {
+        self.pending_requests.remove(&ticket.0)
     }
 
     /// Returns the tickets of all pending requests.
-    pub(in crate::group) fn waiting(&self) -> impl Iterator<Item = Ticket> {
-        self.waiting.keys().copied().map(Ticket)
+    pub(in crate::group) fn pending_tickets(&self) -> impl Iterator<Item = Ticket> {
+        self.pending_requests.keys().copied().map(Ticket)
     }
 
     /// Approximate memory use of all classic groups.

@@ -1,24 +1,24 @@
 //! Joining a classic group.
 
-use super::effect::{Answer, Join};
 use super::group::{ClassicGroup, Member, Phase};
+use super::messages::{Join, Response};
 use crate::group::coordinator::Coordinator;
-use crate::group::effect::Refusal;
 use crate::group::key::{GroupKey, InstanceId, MemberId};
 use crate::group::limits::{
     CLASSIC_MEMBER_BYTES_MAX, CLASSIC_METADATA_BYTES_MAX, CLASSIC_PROTOCOLS_MAX, MEMBERS_MAX,
     SESSION_TIMEOUT_MS,
 };
 use crate::group::members::check_timeout;
+use crate::group::messages::Rejection;
 use crate::group::state::{Change, GroupKind};
 use crate::replica::Ticket;
 
 /// How a joining member relates to the group.
-enum Who {
+enum JoinKind {
     New,
     Known(MemberId),
     /// Replaces this static member, which has the same instance id.
-    InPlaceOf(MemberId),
+    Replaces(MemberId),
 }
 
 impl Coordinator {
@@ -29,36 +29,36 @@ impl Coordinator {
         join: Join,
         new_id: MemberId,
         ticket: Ticket,
-    ) -> Result<Option<Answer>, Refusal> {
+    ) -> Result<Option<Response>, Rejection> {
         check_session_timeout(join.session_timeout_ms)?;
         if let Some(member) = &join.member
             && self.groups.get(key).is_none()
         {
-            return Err(unknown(key, member));
+            return Err(unknown_member(key, member));
         }
         check_protocol_list(&join)?;
         self.check_storage()?;
-        self.make_classic(key, &join)?;
+        self.ensure_classic(key, &join)?;
         let mut group = self.classic.take(key);
-        let answer = self.join_group(key, &mut group, join, new_id, ticket);
+        let response = self.join_group(key, &mut group, join, new_id, ticket);
         self.classic.put(key, group);
         self.arm(key);
-        answer
+        response
     }
 
     /// Creates a classic group, or converts an empty group into one.
-    fn make_classic(&mut self, key: &GroupKey, join: &Join) -> Result<(), Refusal> {
-        let known = self.groups.get(key);
-        if known.is_some_and(|group| !group.members.is_empty()) {
-            return Err(Refusal::OtherKind { group: key.clone() });
+    fn ensure_classic(&mut self, key: &GroupKey, join: &Join) -> Result<(), Rejection> {
+        let existing = self.groups.get(key);
+        if existing.is_some_and(|group| !group.members.is_empty()) {
+            return Err(Rejection::GroupKindMismatch { group: key.clone() });
         }
-        if known.is_some_and(|group| group.kind == GroupKind::Classic) {
+        if existing.is_some_and(|group| group.kind == GroupKind::Classic) {
             return Ok(());
         }
         if let Some(member) = &join.member {
-            return Err(unknown(key, member));
+            return Err(unknown_member(key, member));
         }
-        match known {
+        match existing {
             Some(_) => self.check_growth()?,
             None => self.check_new_group()?,
         }
@@ -74,51 +74,54 @@ impl Coordinator {
         join: Join,
         new_id: MemberId,
         ticket: Ticket,
-    ) -> Result<Option<Answer>, Refusal> {
-        let who = group.who(key, &join)?;
-        let itself = match &who {
-            Who::New => None,
-            Who::Known(id) | Who::InPlaceOf(id) => Some(id),
+    ) -> Result<Option<Response>, Rejection> {
+        let kind = group.classify_join(key, &join)?;
+        let existing_id = match &kind {
+            JoinKind::New => None,
+            JoinKind::Known(id) | JoinKind::Replaces(id) => Some(id),
         };
-        group.check_protocols(key, &join, itself)?;
-        self.check_size(group, &join, itself)?;
-        match who {
-            Who::New => {
+        group.check_protocols(key, &join, existing_id)?;
+        self.check_size(group, &join, existing_id)?;
+        match kind {
+            JoinKind::New => {
                 let now_ms = self.context.now.monotonic_ms;
                 let id = match &join.member {
-                    Some(named) => named.clone(),
+                    Some(pending) => pending.clone(),
                     None => new_id,
                 };
-                let is_named = group.named.contains_key(&id);
-                if !is_named && group.members.len() + group.named.len() >= MEMBERS_MAX {
-                    return Err(Refusal::TooManyMembers { group: key.clone() });
+                let is_pending = group.pending_members.contains_key(&id);
+                if !is_pending && group.members.len() + group.pending_members.len() >= MEMBERS_MAX {
+                    return Err(Rejection::TooManyMembers { group: key.clone() });
                 }
-                if join.id_first && join.member.is_none() && join.instance.is_none() {
-                    let until_ms = now_ms + u64::from(join.session_timeout_ms);
-                    group.named.insert(id.clone(), until_ms);
-                    return Ok(Some(Answer::IdGiven(id)));
+                if join.require_known_member_id && join.member.is_none() && join.instance.is_none()
+                {
+                    let deadline_ms = now_ms + u64::from(join.session_timeout_ms);
+                    group.pending_members.insert(id.clone(), deadline_ms);
+                    return Ok(Some(Response::MemberIdRequired(id)));
                 }
-                self.enter(key, group, id, join, ticket);
+                self.add_classic_member(key, group, id, join, ticket);
             }
-            Who::Known(id) => {
+            JoinKind::Known(id) => {
                 let member = group.members.get(&id).expect("the member exists");
-                let is_alike = member.protocols == join.protocols;
-                let has_missed_answer = match group.phase {
+                let same_protocols = member.protocols == join.protocols;
+                let has_missed_response = match group.phase {
                     Phase::Preparing { .. } => false,
-                    Phase::Completing => is_alike,
+                    Phase::Completing => same_protocols,
                     // A leader rejoins to trigger a new assignment, because topics have changed.
-                    Phase::Stable => is_alike && !group.leads(&id),
+                    Phase::Stable => same_protocols && !group.leads(&id),
                 };
-                if has_missed_answer {
+                if has_missed_response {
                     let member = group.members.get_mut(&id).expect("the member exists");
-                    member.heard_ms = self.context.now.monotonic_ms;
-                    return Ok(Some(Answer::Joined(Box::new(group.joined(&id)))));
+                    member.last_heartbeat_ms = self.context.now.monotonic_ms;
+                    return Ok(Some(Response::Joined(Box::new(group.join_response(&id)))));
                 }
-                self.join_again(key, group, id, join, ticket);
+                self.rejoin_classic(key, group, id, join, ticket);
             }
-            Who::InPlaceOf(old) => return Ok(self.replace(key, group, old, new_id, join, ticket)),
+            JoinKind::Replaces(old) => {
+                return Ok(self.replace_static_member(key, group, old, new_id, join, ticket));
+            }
         }
-        self.meet(key, group);
+        self.try_complete_join(key, group);
         Ok(None)
     }
 
@@ -128,23 +131,23 @@ impl Coordinator {
         &self,
         group: &ClassicGroup,
         join: &Join,
-        itself: Option<&MemberId>,
-    ) -> Result<(), Refusal> {
+        existing_id: Option<&MemberId>,
+    ) -> Result<(), Rejection> {
         let new = Member::new(join.clone(), 0);
-        let bytes = group.metadata_bytes(itself) + new.metadata_bytes();
+        let bytes = group.metadata_bytes(existing_id) + new.metadata_bytes();
         if bytes > CLASSIC_METADATA_BYTES_MAX {
-            return Err(Refusal::MetadataTooLarge { bytes });
+            return Err(Rejection::MetadataTooLarge { bytes });
         }
-        let known = itself.and_then(|id| group.members.get(id));
-        match known {
+        let existing = existing_id.and_then(|id| group.members.get(id));
+        match existing {
             None => self.check_growth(),
-            Some(known) if known.bytes() < new.bytes() => self.check_rejoin(),
+            Some(existing) if existing.bytes() < new.bytes() => self.check_rejoin(),
             Some(_) => Ok(()),
         }
     }
 
     /// Adds a new member, which then waits for the join phase to complete.
-    fn enter(
+    fn add_classic_member(
         &mut self,
         key: &GroupKey,
         group: &mut ClassicGroup,
@@ -154,33 +157,33 @@ impl Coordinator {
     ) {
         let now_ms = self.context.now.monotonic_ms;
         let delay_ms = self.config.first_rebalance_delay_ms;
-        let knows_its_id = group.named.remove(&id).is_some();
+        let id_delivered = group.pending_members.remove(&id).is_some();
         let is_first = group.members.is_empty();
         let protocol_type = join.protocol_type.clone();
         let mut member = Member::new(join, now_ms);
-        member.knows_its_id = knows_its_id;
+        member.id_delivered = id_delivered;
         group.members.insert(id.clone(), member);
         if is_first {
             group.protocol_type = protocol_type;
-            let first_until_ms = now_ms + group.rebalance_timeout_ms();
+            let initial_deadline_ms = now_ms + group.rebalance_timeout_ms();
             group.phase = Phase::Preparing {
-                until_ms: first_until_ms.min(now_ms + delay_ms),
-                first_until_ms: Some(first_until_ms),
+                deadline_ms: initial_deadline_ms.min(now_ms + delay_ms),
+                initial_deadline_ms: Some(initial_deadline_ms),
             };
         } else if let Phase::Preparing {
-            until_ms,
-            first_until_ms: Some(first_until_ms),
+            deadline_ms,
+            initial_deadline_ms: Some(initial_deadline_ms),
         } = &mut group.phase
         {
             // Extend the initial delay, since more members are likely to follow.
-            *until_ms = (now_ms + delay_ms).min(*first_until_ms);
+            *deadline_ms = (now_ms + delay_ms).min(*initial_deadline_ms);
         } else {
-            self.call_together(key, group);
+            self.prepare_rebalance(key, group);
         }
-        self.wait(key, group, &id, ticket);
+        self.park_request(key, group, &id, ticket);
     }
 
-    fn join_again(
+    fn rejoin_classic(
         &mut self,
         key: &GroupKey,
         group: &mut ClassicGroup,
@@ -191,13 +194,13 @@ impl Coordinator {
         let now_ms = self.context.now.monotonic_ms;
         let member = group.members.get_mut(&id).expect("the member exists");
         member.update(join, now_ms);
-        self.call_together(key, group);
-        self.wait(key, group, &id, ticket);
+        self.prepare_rebalance(key, group);
+        self.park_request(key, group, &id, ticket);
     }
 
     /// Replaces the static member with the same instance id. The new member inherits the
     /// assignment, and no rebalance starts if its subscription and the protocol are unchanged.
-    fn replace(
+    fn replace_static_member(
         &mut self,
         key: &GroupKey,
         group: &mut ClassicGroup,
@@ -205,31 +208,34 @@ impl Coordinator {
         id: MemberId,
         join: Join,
         ticket: Ticket,
-    ) -> Option<Answer> {
+    ) -> Option<Response> {
         let now_ms = self.context.now.monotonic_ms;
         let can_skip_assignment = join.can_skip_assignment;
         let mut member = group.members.remove(&old).expect("the member exists");
-        if let Some(waiting) = member.waiting.take() {
+        if let Some(pending_ticket) = member.pending_request.take() {
             let instance = join
                 .instance
                 .clone()
                 .expect("a static member has an instance id");
             let current = id.clone();
-            let fenced = Refusal::FencedInstance { instance, current };
-            self.end_waiting(key, waiting, Err(fenced));
+            let fenced = Rejection::FencedInstance { instance, current };
+            self.complete_request(key, pending_ticket, Err(fenced));
         }
-        let is_same = member.profile.subscription == join.subscription;
+        let same_subscription = member.profile.subscription == join.subscription;
         member.update(join, now_ms);
-        member.knows_its_id = true;
-        member.tolerated_until_ms = None;
+        member.id_delivered = true;
+        member.evict_at_ms = None;
         group.members.insert(id.clone(), member);
         let leads = group.leads(&old);
         if leads {
             group.leader = Some(id.clone());
         }
-        if group.phase == Phase::Stable && is_same && group.elected_protocol() == group.protocol {
+        if group.phase == Phase::Stable
+            && same_subscription
+            && group.select_protocol() == group.protocol
+        {
             self.write(key, Change::Generation(Box::new(group.generation())));
-            let mut joined = group.joined(&id);
+            let mut joined = group.join_response(&id);
             joined.skip_assignment = leads && can_skip_assignment;
             if leads && !can_skip_assignment {
                 // The client must not compute a new assignment, so hide from it that it is the
@@ -237,50 +243,50 @@ impl Coordinator {
                 joined.leader = old;
                 joined.members.clear();
             }
-            return Some(Answer::Joined(Box::new(joined)));
+            return Some(Response::Joined(Box::new(joined)));
         }
-        self.call_together(key, group);
-        self.wait(key, group, &id, ticket);
-        self.meet(key, group);
+        self.prepare_rebalance(key, group);
+        self.park_request(key, group, &id, ticket);
+        self.try_complete_join(key, group);
         None
     }
 
     /// Parks a member's join or sync until it can be completed. An earlier pending request came
     /// from a connection that has since closed, and is rejected.
-    pub(super) fn wait(
+    pub(super) fn park_request(
         &mut self,
         key: &GroupKey,
         group: &mut ClassicGroup,
         id: &MemberId,
         ticket: Ticket,
     ) {
-        self.classic.wait(ticket, key, id);
+        self.classic.add_pending_request(ticket, key, id);
         let member = group.members.get_mut(id).expect("the member exists");
-        if let Some(before) = member.waiting.replace(ticket) {
-            let refusal = Refusal::RebalanceInProgress { group: key.clone() };
-            self.end_waiting(key, before, Err(refusal));
+        if let Some(previous) = member.pending_request.replace(ticket) {
+            let rejection = Rejection::RebalanceInProgress { group: key.clone() };
+            self.complete_request(key, previous, Err(rejection));
         }
     }
 }
 
 impl ClassicGroup {
-    fn who(&self, key: &GroupKey, join: &Join) -> Result<Who, Refusal> {
-        let same_name = join
+    fn classify_join(&self, key: &GroupKey, join: &Join) -> Result<JoinKind, Rejection> {
+        let same_instance = join
             .instance
             .as_ref()
             .and_then(|instance| Some((instance, self.instance(instance)?)));
-        match (&join.member, same_name) {
-            (None, None) => Ok(Who::New),
-            (None, Some((_, current))) => Ok(Who::InPlaceOf(current.clone())),
+        match (&join.member, same_instance) {
+            (None, None) => Ok(JoinKind::New),
+            (None, Some((_, current))) => Ok(JoinKind::Replaces(current.clone())),
             (Some(id), Some((instance, current))) => match id == current {
-                true => Ok(Who::Known(id.clone())),
-                false => Err(fenced(instance, current)),
+                true => Ok(JoinKind::Known(id.clone())),
+                false => Err(fenced_instance(instance, current)),
             },
-            (Some(id), None) if self.named.contains_key(id) => Ok(Who::New),
+            (Some(id), None) if self.pending_members.contains_key(id) => Ok(JoinKind::New),
             (Some(id), None) if join.instance.is_none() && self.members.contains_key(id) => {
-                Ok(Who::Known(id.clone()))
+                Ok(JoinKind::Known(id.clone()))
             }
-            (Some(id), None) => Err(unknown(key, id)),
+            (Some(id), None) => Err(unknown_member(key, id)),
         }
     }
 
@@ -289,16 +295,16 @@ impl ClassicGroup {
         &self,
         key: &GroupKey,
         join: &Join,
-        itself: Option<&MemberId>,
-    ) -> Result<(), Refusal> {
+        existing_id: Option<&MemberId>,
+    ) -> Result<(), Rejection> {
         if self.members.is_empty()
             || (self.protocol_type == join.protocol_type
-                && self.has_common(&join.protocols, itself))
+                && self.has_common_protocol(&join.protocols, existing_id))
         {
             return Ok(());
         }
         let names = join.protocols.iter().map(|protocol| protocol.name.clone());
-        Err(Refusal::NoCommonProtocol {
+        Err(Rejection::NoCommonProtocol {
             group: key.clone(),
             protocol_type: self.protocol_type.clone(),
             protocols: names.collect(),
@@ -307,36 +313,36 @@ impl ClassicGroup {
 }
 
 /// Validates the session timeout. Kafka does this on any broker, before the coordinator lookup.
-pub fn check_session_timeout(timeout_ms: u32) -> Result<(), Refusal> {
+pub fn check_session_timeout(timeout_ms: u32) -> Result<(), Rejection> {
     check_timeout("session_timeout_ms", timeout_ms, &SESSION_TIMEOUT_MS)
 }
 
-fn check_protocol_list(join: &Join) -> Result<(), Refusal> {
+fn check_protocol_list(join: &Join) -> Result<(), Rejection> {
     let count = join.protocols.len();
     if join.protocol_type.is_empty() || count == 0 {
-        return Err(Refusal::NoProtocol);
+        return Err(Rejection::NoProtocol);
     }
     if count > CLASSIC_PROTOCOLS_MAX {
-        return Err(Refusal::TooManyProtocols { count });
+        return Err(Rejection::TooManyProtocols { count });
     }
     let protocols = join.protocols.iter();
     let bytes = protocols.map(|protocol| protocol.name.len() + protocol.metadata.len());
     let bytes = join.protocol_type.len() + bytes.sum::<usize>();
     match bytes > CLASSIC_MEMBER_BYTES_MAX {
-        true => Err(Refusal::MemberTooLarge { bytes }),
+        true => Err(Rejection::MemberTooLarge { bytes }),
         false => Ok(()),
     }
 }
 
-pub(super) fn unknown(key: &GroupKey, member: &MemberId) -> Refusal {
-    Refusal::UnknownMember {
+pub(super) fn unknown_member(key: &GroupKey, member: &MemberId) -> Rejection {
+    Rejection::UnknownMember {
         group: key.clone(),
         member: member.clone(),
     }
 }
 
-pub(super) fn fenced(instance: &InstanceId, current: &MemberId) -> Refusal {
-    Refusal::FencedInstance {
+pub(super) fn fenced_instance(instance: &InstanceId, current: &MemberId) -> Rejection {
+    Rejection::FencedInstance {
         instance: instance.clone(),
         current: current.clone(),
     }

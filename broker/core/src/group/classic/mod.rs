@@ -19,25 +19,25 @@
 
 mod commit;
 mod describe;
-mod effect;
 mod generation;
 mod group;
 mod groups;
+mod heartbeat;
 mod join;
-mod meeting;
-mod presence;
+mod messages;
+mod rebalance;
 mod record;
 mod request;
 mod sync;
 
-pub use effect::{
-    Answer, Assigned, Caller, GenerationId, Join, Joined, JoinedMember, Leaver, Protocol, Request,
-    Sync, Synced,
-};
 pub(super) use generation::Generation;
 #[cfg(test)]
-pub(super) use generation::{Profile, Share};
+pub(super) use generation::{GenerationMember, MemberProfile};
 pub(super) use group::ClassicGroup;
 pub(super) use groups::ClassicGroups;
 pub use join::check_session_timeout;
+pub use messages::{
+    Caller, GenerationId, Join, Joined, JoinedMember, LeavingMember, MemberAssignment, Protocol,
+    Request, Response, Sync, Synced,
+};
 pub(super) use record::{generation_message, read_generation};

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
-use super::effect::Assigned;
-use super::generation::{Generation, Profile, Share};
+use super::generation::{Generation, GenerationMember, MemberProfile};
+use super::messages::MemberAssignment;
 use crate::group::key::{InstanceId, MemberId};
-use crate::group::record::{bad_key, epoch, read_topics, topic_id};
+use crate::group::record::{epoch, invalid_key, read_topics, topic_id};
 use crate::group::state::Client;
 use crate::group::subscription::Subscription;
 use crate::ids::PartitionIdx;
@@ -21,22 +21,22 @@ pub(in crate::group) fn generation_message(generation: &Generation) -> pb::Gener
         protocol_type: generation.protocol_type.clone(),
         protocol: generation.protocol.clone(),
         leader: generation.leader.to_string(),
-        members: generation.members.iter().map(share_message).collect(),
+        members: generation.members.iter().map(member_message).collect(),
     }
 }
 
-fn share_message((id, share): (&MemberId, &Share)) -> pb::ClassicMember {
+fn member_message((id, member_state): (&MemberId, &GenerationMember)) -> pb::ClassicMember {
     let mut partitions: BTreeMap<Uuid, Vec<u32>> = BTreeMap::new();
-    for partition in &share.assigned.partitions {
-        let known = partitions.entry(partition.topic).or_default();
-        known.push(partition.index);
+    for partition in &member_state.assigned.partitions {
+        let indexes = partitions.entry(partition.topic).or_default();
+        indexes.push(partition.index);
     }
     let partitions = partitions.into_iter();
     let partitions = partitions.map(|(topic, partitions)| pb::TopicPartitions {
         topic: topic.as_bytes().to_vec(),
         partitions,
     });
-    let profile = &share.profile;
+    let profile = &member_state.profile;
     let topics = profile.subscription.topics().iter();
     pb::ClassicMember {
         id: id.to_string(),
@@ -46,19 +46,19 @@ fn share_message((id, share): (&MemberId, &Share)) -> pb::ClassicMember {
         topics: topics.map(|name| name.as_str().to_owned()).collect(),
         session_timeout_ms: profile.session_timeout_ms,
         rebalance_timeout_ms: profile.rebalance_timeout_ms,
-        metadata: share.metadata.clone(),
-        assignment: share.assigned.bytes.clone(),
+        metadata: member_state.metadata.clone(),
+        assignment: member_state.assigned.bytes.clone(),
         partitions: partitions.collect(),
     }
 }
 
 pub(in crate::group) fn read_generation(message: pb::Generation) -> Result<Generation, WireError> {
-    let members = message.members.into_iter().map(read_share);
+    let members = message.members.into_iter().map(read_member);
     let generation = Generation {
         epoch: epoch(message.epoch)?,
         protocol_type: message.protocol_type,
         protocol: message.protocol,
-        leader: MemberId::new(&message.leader).map_err(bad_key)?,
+        leader: MemberId::new(&message.leader).map_err(invalid_key)?,
         members: members.collect::<Result<_, _>>()?,
     };
     match generation.members.contains_key(&generation.leader) {
@@ -70,32 +70,35 @@ pub(in crate::group) fn read_generation(message: pb::Generation) -> Result<Gener
     }
 }
 
-fn read_share(message: pb::ClassicMember) -> Result<(MemberId, Share), WireError> {
+fn read_member(message: pb::ClassicMember) -> Result<(MemberId, GenerationMember), WireError> {
     let mut partitions: Vec<PartitionKey> = Vec::new();
-    for known in message.partitions {
-        let topic = topic_id(&known.topic)?;
-        let keys = known.partitions.into_iter();
+    for entry in message.partitions {
+        let topic = topic_id(&entry.topic)?;
+        let keys = entry.partitions.into_iter();
         partitions.extend(keys.map(|index| topic.partition(PartitionIdx(index))));
     }
     let instance = message.instance_id.as_deref().map(InstanceId::new);
-    let profile = Profile {
-        instance: instance.transpose().map_err(bad_key)?,
+    let profile = MemberProfile {
+        instance: instance.transpose().map_err(invalid_key)?,
         client: Client {
             id: message.client_id,
             address: message.client_address,
         },
         session_timeout_ms: message.session_timeout_ms,
         rebalance_timeout_ms: message.rebalance_timeout_ms,
-        subscription: Subscription::of_topics(read_topics(&message.topics)?)
+        subscription: Subscription::from_topics(read_topics(&message.topics)?)
             .map_err(|error| WireError::Malformed(error.to_string()))?,
     };
-    let share = Share {
+    let member_state = GenerationMember {
         profile,
         metadata: message.metadata,
-        assigned: Assigned {
+        assigned: MemberAssignment {
             bytes: message.assignment,
             partitions,
         },
     };
-    Ok((MemberId::new(&message.id).map_err(bad_key)?, share))
+    Ok((
+        MemberId::new(&message.id).map_err(invalid_key)?,
+        member_state,
+    ))
 }

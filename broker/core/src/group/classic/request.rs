@@ -1,50 +1,53 @@
 //! Dispatches the requests of classic members.
 
-use super::effect::{Caller, Request};
 use super::group::ClassicGroup;
-use super::join::{fenced, unknown};
+use super::join::{fenced_instance, unknown_member};
+use super::messages::{Caller, Request};
 use crate::group::coordinator::Coordinator;
-use crate::group::effect::{self, Refusal};
 use crate::group::key::GroupKey;
+use crate::group::messages::{self, Rejection};
 use crate::replica::Ticket;
 
 impl Coordinator {
     /// Handles a classic request. Returns `None` if the response must wait for other members.
-    pub(in crate::group) fn ask_classic(
+    pub(in crate::group) fn handle_classic(
         &mut self,
         ticket: Ticket,
         key: &GroupKey,
         request: Request,
-    ) -> Result<Option<effect::Answer>, Refusal> {
-        let answer = match request {
+    ) -> Result<Option<messages::Response>, Rejection> {
+        let response = match request {
             Request::Join { join, new_id } => self.join_classic(key, *join, new_id, ticket),
             Request::Sync(sync) => self.sync_classic(key, *sync, ticket),
             Request::Heartbeat(caller) => self.heartbeat_classic(key, &caller).map(Some),
             Request::Leave(leavers) => self.leave_classic(key, leavers).map(Some),
-            Request::Commit { by, offsets } => self.commit_classic(key, &by, offsets).map(Some),
+            Request::Commit {
+                caller: by,
+                offsets,
+            } => self.commit_classic(key, &by, offsets).map(Some),
         };
-        Ok(answer?.map(effect::Answer::Classic))
+        Ok(response?.map(messages::Response::Classic))
     }
 }
 
 impl ClassicGroup {
     /// Rejects a caller that is not a member or has the wrong generation.
-    pub(super) fn check_caller(&self, key: &GroupKey, caller: &Caller) -> Result<(), Refusal> {
+    pub(super) fn check_caller(&self, key: &GroupKey, caller: &Caller) -> Result<(), Rejection> {
         if let Some(instance) = &caller.instance {
             match self.instance(instance) {
                 Some(current) if *current != caller.member => {
-                    return Err(fenced(instance, current));
+                    return Err(fenced_instance(instance, current));
                 }
                 Some(_) => {}
-                None => return Err(unknown(key, &caller.member)),
+                None => return Err(unknown_member(key, &caller.member)),
             }
         }
         if !self.members.contains_key(&caller.member) {
-            return Err(unknown(key, &caller.member));
+            return Err(unknown_member(key, &caller.member));
         }
         match self.epoch.into() {
             current if current == caller.generation => Ok(()),
-            current => Err(Refusal::OtherGeneration {
+            current => Err(Rejection::IllegalGeneration {
                 member: caller.member.clone(),
                 generation: caller.generation,
                 current,

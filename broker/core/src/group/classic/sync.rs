@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::effect::{Answer, Assigned, Sync};
 use super::group::{ClassicGroup, Phase};
-use super::join::unknown;
+use super::join::unknown_member;
+use super::messages::{MemberAssignment, Response, Sync};
 use crate::group::coordinator::Coordinator;
-use crate::group::effect::Refusal;
 use crate::group::key::{GroupKey, MemberId};
 use crate::group::limits::CLASSIC_ASSIGNMENTS_BYTES_MAX;
+use crate::group::messages::Rejection;
 use crate::group::state::Change;
 use crate::replica::Ticket;
 
@@ -19,16 +19,16 @@ impl Coordinator {
         key: &GroupKey,
         sync: Sync,
         ticket: Ticket,
-    ) -> Result<Option<Answer>, Refusal> {
+    ) -> Result<Option<Response>, Rejection> {
         self.check_storage()?;
         if self.classic.get(key).is_none() {
-            return Err(unknown(key, &sync.by.member));
+            return Err(unknown_member(key, &sync.caller.member));
         }
         let mut group = self.classic.take(key);
-        let answer = self.sync_group(key, &mut group, sync, ticket);
+        let response = self.sync_group(key, &mut group, sync, ticket);
         self.classic.put(key, group);
         self.arm(key);
-        answer
+        response
     }
 
     fn sync_group(
@@ -37,45 +37,49 @@ impl Coordinator {
         group: &mut ClassicGroup,
         sync: Sync,
         ticket: Ticket,
-    ) -> Result<Option<Answer>, Refusal> {
-        group.check_caller(key, &sync.by)?;
+    ) -> Result<Option<Response>, Rejection> {
+        group.check_caller(key, &sync.caller)?;
         group.check_protocol(key, &sync)?;
-        let id = &sync.by.member;
+        let id = &sync.caller.member;
         match group.phase {
-            Phase::Preparing { .. } => Err(Refusal::RebalanceInProgress { group: key.clone() }),
+            Phase::Preparing { .. } => Err(Rejection::RebalanceInProgress { group: key.clone() }),
             Phase::Stable => {
-                self.hear_sync(group, id);
+                self.record_sync(group, id);
                 let member = group.members.get(id).expect("the caller was validated");
-                Ok(Some(Answer::Synced(group.synced(&member.assigned))))
+                Ok(Some(Response::Synced(
+                    group.sync_response(&member.assigned),
+                )))
             }
             Phase::Completing if group.leads(id) => {
                 check_assignments(&sync.assignments)?;
-                self.hear_sync(group, id);
-                self.divide_classic(key, group, sync.assignments);
+                self.record_sync(group, id);
+                self.apply_classic_assignments(key, group, sync.assignments);
                 let member = group.members.get(id).expect("the caller was validated");
-                Ok(Some(Answer::Synced(group.synced(&member.assigned))))
+                Ok(Some(Response::Synced(
+                    group.sync_response(&member.assigned),
+                )))
             }
             Phase::Completing => {
-                self.hear_sync(group, id);
-                self.wait(key, group, id, ticket);
+                self.record_sync(group, id);
+                self.park_request(key, group, id, ticket);
                 Ok(None)
             }
         }
     }
 
-    fn hear_sync(&self, group: &mut ClassicGroup, id: &MemberId) {
+    fn record_sync(&self, group: &mut ClassicGroup, id: &MemberId) {
         let member = group.members.get_mut(id).expect("the caller was validated");
-        member.heard_ms = self.context.now.monotonic_ms;
-        member.tolerated_until_ms = None;
+        member.last_heartbeat_ms = self.context.now.monotonic_ms;
+        member.evict_at_ms = None;
     }
 
     /// Stores the leader's assignments. Waiting members receive theirs once the record is
     /// committed.
-    fn divide_classic(
+    fn apply_classic_assignments(
         &mut self,
         key: &GroupKey,
         group: &mut ClassicGroup,
-        assignments: Vec<(MemberId, Assigned)>,
+        assignments: Vec<(MemberId, MemberAssignment)>,
     ) {
         let now_ms = self.context.now.monotonic_ms;
         let mut assignments: BTreeMap<_, _> = assignments.into_iter().collect();
@@ -84,30 +88,31 @@ impl Coordinator {
             member.assigned = assignments.remove(id).unwrap_or_default();
             member.assigned.partitions.sort();
             member.assigned.partitions.dedup();
-            if let Some(ticket) = member.waiting.take() {
-                member.heard_ms = now_ms;
+            if let Some(ticket) = member.pending_request.take() {
+                member.last_heartbeat_ms = now_ms;
                 waiting.push((ticket, member.assigned.clone()));
             }
         }
         group.phase = Phase::Stable;
         self.write(key, Change::Generation(Box::new(group.generation())));
         for (ticket, assigned) in waiting {
-            let answer = Answer::Synced(group.synced(&assigned));
-            self.end_waiting(key, ticket, Ok(answer));
+            let response = Response::Synced(group.sync_response(&assigned));
+            self.complete_request(key, ticket, Ok(response));
         }
     }
 }
 
 impl ClassicGroup {
-    fn check_protocol(&self, key: &GroupKey, sync: &Sync) -> Result<(), Refusal> {
-        let is_ours =
-            |said: &Option<String>, ours: &String| said.as_ref().is_none_or(|it| it == ours);
-        if is_ours(&sync.protocol_type, &self.protocol_type)
-            && is_ours(&sync.protocol, &self.protocol)
+    fn check_protocol(&self, key: &GroupKey, sync: &Sync) -> Result<(), Rejection> {
+        let matches_actual = |requested: &Option<String>, actual: &String| {
+            requested.as_ref().is_none_or(|it| it == actual)
+        };
+        if matches_actual(&sync.protocol_type, &self.protocol_type)
+            && matches_actual(&sync.protocol, &self.protocol)
         {
             return Ok(());
         }
-        Err(Refusal::NoCommonProtocol {
+        Err(Rejection::NoCommonProtocol {
             group: key.clone(),
             protocol_type: self.protocol_type.clone(),
             protocols: sync.protocol.iter().cloned().collect(),
@@ -115,13 +120,13 @@ impl ClassicGroup {
     }
 }
 
-fn check_assignments(assignments: &[(MemberId, Assigned)]) -> Result<(), Refusal> {
+fn check_assignments(assignments: &[(MemberId, MemberAssignment)]) -> Result<(), Rejection> {
     let bytes = assignments
         .iter()
         .map(|(_, assigned)| assigned.size())
         .sum();
     match bytes > CLASSIC_ASSIGNMENTS_BYTES_MAX {
-        true => Err(Refusal::AssignmentsTooLarge { bytes }),
+        true => Err(Rejection::AssignmentsTooLarge { bytes }),
         false => Ok(()),
     }
 }

@@ -3,13 +3,15 @@
 mod commits;
 mod generations;
 mod kinds;
-mod statics;
+mod static_members;
 mod timeouts;
 
 use bytes::Bytes;
 
-use crate::group::classic::{self, Assigned, Caller, Join, Joined, Leaver, Protocol, Sync, Synced};
-use crate::group::testing::{Bench, name, partition};
+use crate::group::classic::{
+    self, Caller, Join, Joined, LeavingMember, MemberAssignment, Protocol, Sync, Synced,
+};
+use crate::group::testing::{Harness, name, partition};
 use crate::group::*;
 use crate::reason::Reason;
 use crate::replica::Ticket;
@@ -29,8 +31,8 @@ pub(super) fn join(client: &str) -> Join {
         rebalance_timeout_ms: 30_000,
         protocol_type: "consumer".to_owned(),
         protocols: protocols(&["range"]),
-        subscription: Subscription::of_topics(vec![name("orders")]).unwrap(),
-        id_first: false,
+        subscription: Subscription::from_topics(vec![name("orders")]).unwrap(),
+        require_known_member_id: false,
         can_skip_assignment: true,
     }
 }
@@ -52,21 +54,28 @@ fn caller(joined: &Joined) -> Caller {
     }
 }
 
-impl Bench {
+impl Harness {
     fn send_classic(&mut self, request: classic::Request) -> Ticket {
         self.send(GROUP, Request::Classic(request))
     }
 
-    fn ask_classic(&mut self, request: classic::Request) -> Result<classic::Answer, Refusal> {
+    fn request_classic(
+        &mut self,
+        request: classic::Request,
+    ) -> Result<classic::Response, Rejection> {
         let ticket = self.send_classic(request);
-        self.hear(ticket).expect("the response is immediate")
+        self.take_classic_response(ticket)
+            .expect("the response is immediate")
     }
 
     /// Takes the response, if it has arrived.
-    fn hear(&mut self, ticket: Ticket) -> Option<Result<classic::Answer, Refusal>> {
-        let answer = self.answer(ticket)?;
-        Some(answer.map(|answer| match answer {
-            Answer::Classic(answer) => answer,
+    fn take_classic_response(
+        &mut self,
+        ticket: Ticket,
+    ) -> Option<Result<classic::Response, Rejection>> {
+        let response = self.take_response(ticket)?;
+        Some(response.map(|response| match response {
+            Response::Classic(response) => response,
             other => panic!("{other:?}"),
         }))
     }
@@ -81,73 +90,73 @@ impl Bench {
         self.send_classic(classic::Request::Join { join, new_id })
     }
 
-    fn joined(&mut self, ticket: Ticket) -> Joined {
-        match self.hear(ticket) {
-            Some(Ok(classic::Answer::Joined(joined))) => *joined,
+    fn expect_joined(&mut self, ticket: Ticket) -> Joined {
+        match self.take_classic_response(ticket) {
+            Some(Ok(classic::Response::Joined(joined))) => *joined,
             other => panic!("{other:?}"),
         }
     }
 
     fn sync(&mut self, joined: &Joined, assignments: &[(&Joined, &'static str)]) -> Ticket {
         let assignments = assignments.iter().map(|(to, text)| {
-            let assigned = Assigned {
+            let assigned = MemberAssignment {
                 bytes: Bytes::from_static(text.as_bytes()),
                 partitions: vec![partition(1, text.len() as u32), partition(1, 0)],
             };
             (to.member.clone(), assigned)
         });
         self.send_classic(classic::Request::Sync(Box::new(Sync {
-            by: caller(joined),
+            caller: caller(joined),
             protocol_type: Some(joined.protocol_type.clone()),
             protocol: None,
             assignments: assignments.collect(),
         })))
     }
 
-    fn synced(&mut self, ticket: Ticket) -> Synced {
-        match self.hear(ticket) {
-            Some(Ok(classic::Answer::Synced(synced))) => synced,
+    fn expect_synced(&mut self, ticket: Ticket) -> Synced {
+        match self.take_classic_response(ticket) {
+            Some(Ok(classic::Response::Synced(synced))) => synced,
             other => panic!("{other:?}"),
         }
     }
 
-    fn beat(&mut self, caller: &Caller) -> Result<(), Refusal> {
-        let answer = self.ask_classic(classic::Request::Heartbeat(caller.clone()))?;
-        assert_eq!(answer, classic::Answer::Done);
+    fn heartbeat(&mut self, caller: &Caller) -> Result<(), Rejection> {
+        let response = self.request_classic(classic::Request::Heartbeat(caller.clone()))?;
+        assert_eq!(response, classic::Response::Done);
         Ok(())
     }
 
-    fn leave_classic(&mut self, id: &MemberId) -> Result<(), Refusal> {
-        let leaver = Leaver::Member {
+    fn leave_classic(&mut self, id: &MemberId) -> Result<(), Rejection> {
+        let leaver = LeavingMember::Member {
             id: id.clone(),
             instance: None,
         };
-        match self.ask_classic(classic::Request::Leave(vec![leaver]))? {
-            classic::Answer::Left(mut left) => left.pop().unwrap(),
+        match self.request_classic(classic::Request::Leave(vec![leaver]))? {
+            classic::Response::Left(mut results) => results.pop().unwrap(),
             other => panic!("{other:?}"),
         }
     }
 
     /// Forms a stable group of two members: the leader and one other.
-    fn pair(&mut self) -> [Joined; 2] {
-        self.pair_of(join("a"), join("b"))
+    fn stable_pair(&mut self) -> [Joined; 2] {
+        self.stable_pair_of(join("a"), join("b"))
     }
 
-    fn pair_of(&mut self, first: Join, second: Join) -> [Joined; 2] {
+    fn stable_pair_of(&mut self, first: Join, second: Join) -> [Joined; 2] {
         let tickets = [self.join_classic(first), self.join_classic(second)];
-        self.pass(3_000);
-        let [leader, other] = tickets.map(|ticket| self.joined(ticket));
+        self.advance(3_000);
+        let [leader, other] = tickets.map(|ticket| self.expect_joined(ticket));
         assert_eq!(leader.leader, leader.member, "the first one leads");
-        let other_waits = self.sync(&other, &[]);
-        let leader_has = self.sync(&leader, &[(&leader, "a's"), (&other, "some of b")]);
-        assert_eq!(self.synced(leader_has).assignment, "a's");
-        assert_eq!(self.synced(other_waits).assignment, "some of b");
+        let other_sync = self.sync(&other, &[]);
+        let leader_sync = self.sync(&leader, &[(&leader, "a's"), (&other, "some of b")]);
+        assert_eq!(self.expect_synced(leader_sync).assignment, "a's");
+        assert_eq!(self.expect_synced(other_sync).assignment, "some of b");
         [leader, other]
     }
 
     fn describe_group(&mut self) -> GroupDescription {
-        match self.ask(GROUP, Request::Describe).unwrap() {
-            Answer::Group(description) => *description,
+        match self.request(GROUP, Request::Describe).unwrap() {
+            Response::Group(description) => *description,
             other => panic!("{other:?}"),
         }
     }

@@ -1,19 +1,19 @@
 //! The memory limit rejects growth and nothing else.
 
-use crate::group::testing::{Bench, Consumer, join, offset, partition};
+use crate::group::testing::{Consumer, Harness, join, offset, partition};
 use crate::group::*;
 
 const LIMIT_BYTES: usize = 1 << 20;
 
-fn bench() -> Bench {
+fn bench() -> Harness {
     let config = GroupConfig {
         state_bytes_max: LIMIT_BYTES,
         ..GroupConfig::default()
     };
-    Bench::with_config(&[("orders", 1_000)], config)
+    Harness::with_config(&[("orders", 1_000)], config)
 }
 
-fn set_other_bytes(bench: &mut Bench, other_bytes: usize) {
+fn set_other_bytes(bench: &mut Harness, other_bytes: usize) {
     bench.coordinator.set_memory_context(MemoryContext {
         other_bytes,
         is_restoring: false,
@@ -22,16 +22,22 @@ fn set_other_bytes(bench: &mut Bench, other_bytes: usize) {
 
 /// Returns whether each offset was stored.
 fn commit(
-    bench: &mut Bench,
+    bench: &mut Harness,
     group: &str,
     partitions: impl IntoIterator<Item = u32>,
-) -> Result<Vec<bool>, Refusal> {
+) -> Result<Vec<bool>, Rejection> {
     let offsets = partitions
         .into_iter()
         .map(|index| (partition(1, index), offset(1)))
         .collect();
-    match bench.ask(group, Request::Commit { by: None, offsets })? {
-        Answer::Partitions(results) => Ok(results.iter().map(Result::is_ok).collect()),
+    match bench.request(
+        group,
+        Request::Commit {
+            caller: None,
+            offsets,
+        },
+    )? {
+        Response::Partitions(results) => Ok(results.iter().map(Result::is_ok).collect()),
         other => panic!("{other:?}"),
     }
 }
@@ -65,10 +71,10 @@ fn groups_stored_above_the_limit_load_commit_and_take_a_member() {
     assert_eq!(commit(&mut bench, "old", 0..1_000), Ok(vec![true; 1_000]));
     assert!(commit(&mut bench, "new", [0]).is_err());
     let member = Consumer::join(&mut bench, "old", join("first", &["orders"]));
-    assert_eq!(member.reads.len(), 1_000);
+    assert_eq!(member.assigned.len(), 1_000);
     let second = Request::Join(Box::new(join("second", &["orders"])));
-    let rejected = bench.ask("old", second);
-    assert!(matches!(rejected, Err(Refusal::TooManyGroups { .. })));
+    let rejected = bench.request("old", second);
+    assert!(matches!(rejected, Err(Rejection::TooManyGroups { .. })));
 }
 
 #[test]

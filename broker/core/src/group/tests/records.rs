@@ -4,32 +4,32 @@ use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 
-use crate::group::classic::{Assigned, Generation, Profile, Share};
+use crate::group::classic::{Generation, GenerationMember, MemberAssignment, MemberProfile};
 use crate::group::record::{decode, encode};
-use crate::group::state::{Change, Hold, Membership};
+use crate::group::state::{Change, Membership, Ownership};
 use crate::group::testing::{key, name, offset, partition, topic_id};
 use crate::group::*;
 use crate::ids::PartitionIdx;
 use crate::metadata::WireError;
 
-fn hold() -> impl Strategy<Value = Hold> {
-    (0..3_u64, proptest::option::of(0..3_u64)).prop_map(|(since, revoked)| Hold {
+fn ownership() -> impl Strategy<Value = Ownership> {
+    (0..3_u64, proptest::option::of(0..3_u64)).prop_map(|(since, revoked)| Ownership {
         since: GroupEpoch(since),
         revoked: revoked.map(GroupEpoch),
     })
 }
 
 fn membership() -> impl Strategy<Value = Membership> {
-    let holds = proptest::collection::btree_map((1..4_u128, 0..9_u32), hold(), 0..20);
+    let owned = proptest::collection::btree_map((1..4_u128, 0..9_u32), ownership(), 0..20);
     (
         any::<bool>(),
         any::<bool>(),
         0..3_u8,
         any::<u32>(),
         0..9_u64,
-        holds,
+        owned,
     )
-        .prop_map(|(named, by_pattern, assignor, timeout_ms, epoch, holds)| {
+        .prop_map(|(named, by_pattern, assignor, timeout_ms, epoch, owned)| {
             let pattern = by_pattern.then(|| TopicPattern::parse("a|b", "shop").unwrap());
             Membership {
                 instance: named.then(|| InstanceId::new("pod-0").unwrap()),
@@ -43,11 +43,11 @@ fn membership() -> impl Strategy<Value = Membership> {
                     [assignor as usize],
                 session_timeout_ms: timeout_ms,
                 rebalance_timeout_ms: 7,
-                joined: GroupEpoch(epoch),
+                join_epoch: GroupEpoch(epoch),
                 epoch: GroupEpoch(epoch + 1),
-                holds: holds
+                owned: owned
                     .into_iter()
-                    .map(|((topic, index), hold)| (partition(topic, index), hold))
+                    .map(|((topic, index), ownership)| (partition(topic, index), ownership))
                     .collect(),
             }
         })
@@ -57,8 +57,8 @@ fn membership() -> impl Strategy<Value = Membership> {
 fn generation(epoch: u64, bytes: Vec<u8>, partitions: BTreeSet<(u128, u32)>) -> Change {
     let id = || MemberId::new("m").unwrap();
     let partitions = partitions.into_iter();
-    let share = Share {
-        profile: Profile {
+    let generation_member = GenerationMember {
+        profile: MemberProfile {
             instance: Some(InstanceId::new("pod-0").unwrap()),
             client: Client {
                 id: "billing".to_owned(),
@@ -66,10 +66,10 @@ fn generation(epoch: u64, bytes: Vec<u8>, partitions: BTreeSet<(u128, u32)>) -> 
             },
             session_timeout_ms: 300,
             rebalance_timeout_ms: 7,
-            subscription: Subscription::of_topics(vec![name("orders")]).unwrap(),
+            subscription: Subscription::from_topics(vec![name("orders")]).unwrap(),
         },
         metadata: bytes.clone().into(),
-        assigned: Assigned {
+        assigned: MemberAssignment {
             bytes: bytes.into(),
             partitions: partitions.map(|(topic, at)| partition(topic, at)).collect(),
         },
@@ -79,7 +79,7 @@ fn generation(epoch: u64, bytes: Vec<u8>, partitions: BTreeSet<(u128, u32)>) -> 
         protocol_type: "consumer".to_owned(),
         protocol: "range".to_owned(),
         leader: id(),
-        members: [(id(), share)].into(),
+        members: [(id(), generation_member)].into(),
     }))
 }
 
@@ -96,17 +96,17 @@ fn change() -> impl Strategy<Value = Change> {
         (0..9_u64, any::<Vec<u8>>(), partitions)
             .prop_map(|(epoch, bytes, partitions)| generation(epoch, bytes, partitions)),
         Just(Change::GroupDeleted),
-        membership().prop_map(move |kept| Change::Member(member(), kept)),
+        membership().prop_map(move |membership| Change::Member(member(), membership)),
         Just(Change::MemberRemoved(member())),
         offsets.prop_map(|offsets| Change::Topic {
             topic: topic_id(1),
-            partitions_at_first: 3,
+            initial_partitions: 3,
             offsets: offsets
                 .into_iter()
                 .map(|(at, number)| (PartitionIdx(at), number.map(offset)))
                 .collect(),
         }),
-        Just(Change::TopicForgotten(topic_id(2))),
+        Just(Change::TopicRemoved(topic_id(2))),
     ]
 }
 
@@ -118,10 +118,10 @@ proptest! {
     }
 
     #[test]
-    fn hostile_bytes_never_panic(change in change(), cut in any::<prop::sample::Index>(), flip in 0..8_u8, bytes: Vec<u8>) {
+    fn hostile_bytes_never_panic(change in change(), truncation in any::<prop::sample::Index>(), flip in 0..8_u8, bytes: Vec<u8>) {
         let _ = decode(&bytes);
         let mut value = encode(&key("g"), &change);
-        let at = cut.index(value.len());
+        let at = truncation.index(value.len());
         let _ = decode(&value[..at]);
         value[at] ^= 1 << flip;
         let _ = decode(&value);
@@ -138,7 +138,7 @@ fn message(tag: u8, bytes: &[u8]) -> Vec<u8> {
 fn tags_are_frozen() {
     let topic = Change::Topic {
         topic: topic_id(1),
-        partitions_at_first: 4,
+        initial_partitions: 4,
         offsets: vec![(PartitionIdx(2), Some(offset(300)))],
     };
     let mut expected = vec![8, 1, 18, 9];
@@ -178,7 +178,7 @@ fn tags_are_frozen() {
 }
 
 #[test]
-fn a_record_of_a_newer_program_is_not_skipped() {
+fn a_record_of_a_newer_version_is_not_skipped() {
     let mut value = encode(&key("g"), &Change::GroupDeleted);
     value[1] = 2;
     let newer = decode(&value).unwrap_err();

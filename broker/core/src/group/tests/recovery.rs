@@ -4,132 +4,152 @@ use std::collections::BTreeSet;
 
 use headwater_record::{BatchBuilder, Compression, LeaderEpoch, Offset};
 
-use crate::group::testing::{Bench, Consumer, join, offset, partition, settle, written};
+use crate::group::testing::{Consumer, Harness, join, offset, partition, persistent_state, settle};
 use crate::group::*;
 
 const GROUP: &str = "billing";
 
 /// Generates group traffic of every kind.
-fn traffic(bench: &mut Bench) {
+fn traffic(harness: &mut Harness) {
     let mut members: Vec<Consumer> = Vec::new();
     for round in 0..30_u64 {
         match round % 5 {
             0 | 1 | 3 => {
                 let member = format!("m{round}");
                 members.push(Consumer::join(
-                    bench,
+                    harness,
                     GROUP,
                     join(&member, &["orders", "bills"]),
                 ));
             }
             2 => {
-                let gone = members.remove(0);
-                bench.ask(GROUP, Request::Leave(gone.caller)).unwrap();
+                let departed = members.remove(0);
+                harness
+                    .request(GROUP, Request::Leave(departed.caller))
+                    .unwrap();
             }
-            _ => bench.pass(4_000),
+            _ => harness.advance(4_000),
         }
         for member in &mut members {
-            if bench
-                .ask(GROUP, Request::Heartbeat(member.caller.clone()))
+            if harness
+                .request(GROUP, Request::Heartbeat(member.caller.clone()))
                 .is_ok()
             {
-                member.beat(bench);
+                member.heartbeat(harness);
                 let committed = member
-                    .reads
+                    .assigned
                     .iter()
-                    .map(|at| member.commit(bench, *at, round));
+                    .map(|at| member.commit(harness, *at, round));
                 assert!(committed.filter(Result::is_err).count() == 0);
             }
         }
         let offsets = vec![(partition(2, 0), offset(round))];
         let group = format!("other{}", round % 4);
-        bench
-            .ask(&group, Request::Commit { by: None, offsets })
+        harness
+            .request(
+                &group,
+                Request::Commit {
+                    caller: None,
+                    offsets,
+                },
+            )
             .unwrap();
         if round % 7 == 0 {
-            bench.ask(&group, Request::Delete).unwrap();
+            harness.request(&group, Request::Delete).unwrap();
         }
     }
 }
 
 #[test]
-fn an_answer_waits_until_its_records_are_committed() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let mut first = Consumer::join(&mut bench, GROUP, join("a", &["orders"]));
-    bench.held_up = true;
-    let joining = bench.send(GROUP, Request::Join(Box::new(join("b", &["orders"]))));
-    let beat = bench.send(GROUP, Request::Heartbeat(first.caller.clone()));
-    let elsewhere = bench.send("other", Request::Describe);
-    for ticket in [joining, beat, elsewhere] {
-        assert_eq!(bench.answer(ticket), None);
+fn a_response_waits_until_its_records_are_committed() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let mut first = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
+    harness.commits_paused = true;
+    let joining = harness.send(GROUP, Request::Join(Box::new(join("b", &["orders"]))));
+    let heartbeat = harness.send(GROUP, Request::Heartbeat(first.caller.clone()));
+    let other_group = harness.send("other", Request::Describe);
+    for ticket in [joining, heartbeat, other_group] {
+        assert_eq!(harness.take_response(ticket), None);
     }
-    bench.lose_uncommitted();
-    assert!(!first.beat(&mut bench), "the uncommitted join is lost");
-    assert_eq!(first.reads.len(), 2);
+    harness.lose_uncommitted();
+    assert!(
+        !first.heartbeat(&mut harness),
+        "the uncommitted join is lost"
+    );
+    assert_eq!(first.assigned.len(), 2);
 }
 
 #[test]
-fn who_gives_up_refuses_all_that_wait() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let consumer = Consumer::join(&mut bench, GROUP, join("a", &["orders"]));
-    bench.held_up = true;
+fn abandoning_rejects_all_held_responses() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let consumer = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
+    harness.commits_paused = true;
     let by = Some(consumer.caller.clone());
     let offsets = vec![(partition(1, 0), offset(3))];
-    let commit = bench.send(GROUP, Request::Commit { by, offsets });
-    let empty = Coordinator::new(
-        bench.config,
-        Replay::new(Offset::ZERO),
-        bench.topology.clone(),
-        &bench.context,
+    let commit = harness.send(
+        GROUP,
+        Request::Commit {
+            caller: by,
+            offsets,
+        },
     );
-    let outputs = std::mem::replace(&mut bench.coordinator, empty).abandon();
+    let empty = Coordinator::new(
+        harness.config,
+        Replay::new(Offset::ZERO),
+        harness.topology.clone(),
+        &harness.context,
+    );
+    let outputs = std::mem::replace(&mut harness.coordinator, empty).abandon();
     assert_eq!(outputs.len(), 1);
     assert!(matches!(
         outputs[0],
-        Output::Answer(ticket, Err(Refusal::NotCoordinator)) if ticket == commit
+        Output::Response(ticket, Err(Rejection::NotCoordinator)) if ticket == commit
     ));
-    assert!(Refusal::NotCoordinator.reason().retry_after().is_some());
+    assert!(Rejection::NotCoordinator.reason().retry_after().is_some());
 }
 
 #[test]
-fn a_heartbeat_without_news_writes_nothing() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let mut consumer = Consumer::join(&mut bench, GROUP, join("a", &["orders"]));
-    let end = bench.log_end();
-    bench.held_up = true;
+fn a_heartbeat_without_changes_writes_nothing() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let mut consumer = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
+    let end = harness.log_end();
+    harness.commits_paused = true;
     for _ in 0..100 {
-        assert!(!consumer.beat(&mut bench), "the response is immediate");
-        bench.pass(2_000);
+        assert!(
+            !consumer.heartbeat(&mut harness),
+            "the response is immediate"
+        );
+        harness.advance(2_000);
     }
-    assert_eq!(bench.log_end(), end);
+    assert_eq!(harness.log_end(), end);
 }
 
 #[test]
-fn a_successor_knows_the_same_wherever_the_coordinator_stops() {
+fn replay_matches_the_coordinator_at_every_step() {
     let config = GroupConfig {
-        log_bytes_rewrite: 0,
+        rewrite_threshold_bytes: 0,
         ..GroupConfig::default()
     };
-    let mut bench = Bench::with_config(&[("orders", 9), ("bills", 3)], config);
-    bench.watched = true;
+    let mut harness = Harness::with_config(&[("orders", 9), ("bills", 3)], config);
+    harness.verify_rewrites = true;
     let starts: BTreeSet<_> = (0..5)
         .map(|_| {
-            traffic(&mut bench);
-            bench.log_start
+            traffic(&mut harness);
+            harness.log_start
         })
         .collect();
     assert!(starts.len() >= 3, "all groups were rewritten several times");
     assert_eq!(
-        bench.replay(Offset::ZERO).groups.bytes(),
-        bench.coordinator.groups.bytes()
+        harness.replay(Offset::ZERO).groups.bytes(),
+        harness.coordinator.groups.bytes()
     );
     // Replay from any earlier offset gives the same state.
-    let expected = written(&bench.coordinator.groups);
-    for batch in bench.log.iter().step_by(7) {
+    let expected = persistent_state(&harness.coordinator.groups);
+    for batch in harness.log.iter().step_by(7) {
         let from = batch.header().base_offset;
-        if from <= bench.log_start {
+        if from <= harness.log_start {
             assert_eq!(
-                written(&bench.replay(from).groups),
+                persistent_state(&harness.replay(from).groups),
                 expected,
                 "read from {from}"
             );
@@ -138,10 +158,10 @@ fn a_successor_knows_the_same_wherever_the_coordinator_stops() {
 }
 
 #[test]
-fn a_stop_between_any_two_records_leaves_one_reader_for_each_partition() {
-    let mut bench = Bench::new(&[("orders", 9), ("bills", 3)]);
-    traffic(&mut bench);
-    let records = bench
+fn every_log_prefix_has_one_owner_per_partition() {
+    let mut harness = Harness::new(&[("orders", 9), ("bills", 3)]);
+    traffic(&mut harness);
+    let records = harness
         .log
         .iter()
         .flat_map(|batch| batch.records(1 << 20).unwrap());
@@ -154,13 +174,13 @@ fn a_stop_between_any_two_records_leaves_one_reader_for_each_partition() {
         replay
             .apply(&batch.stamped(Offset::new(at as u64), LeaderEpoch(1)))
             .unwrap();
-        for (_, group) in replay.groups.behind(None) {
-            let holds = group
+        for (_, group) in replay.groups.after(None) {
+            let owned = group
                 .members
                 .values()
-                .flat_map(|member| member.kept.holds.keys());
+                .flat_map(|member| member.membership.owned.keys());
             let mut held = BTreeSet::new();
-            for partition in holds {
+            for partition in owned {
                 assert!(
                     held.insert(partition),
                     "two hold {partition:?} after record {at}"
@@ -171,104 +191,128 @@ fn a_stop_between_any_two_records_leaves_one_reader_for_each_partition() {
 }
 
 #[test]
-fn a_successor_finishes_what_was_begun() {
-    let mut bench = Bench::new(&[("orders", 6)]);
-    let mut first = Consumer::join(&mut bench, GROUP, join("a", &["orders"]));
-    let mut second = Consumer::join(&mut bench, GROUP, join("b", &["orders"]));
-    bench.restart();
-    assert!(first.beat(&mut bench));
-    bench.restart();
-    settle(&mut bench, &mut [&mut first, &mut second]);
-    assert_eq!((first.reads.len(), second.reads.len()), (3, 3));
+fn a_new_coordinator_completes_an_interrupted_rebalance() {
+    let mut harness = Harness::new(&[("orders", 6)]);
+    let mut first = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
+    let mut second = Consumer::join(&mut harness, GROUP, join("b", &["orders"]));
+    harness.restart();
+    assert!(first.heartbeat(&mut harness));
+    harness.restart();
+    settle(&mut harness, &mut [&mut first, &mut second]);
+    assert_eq!((first.assigned.len(), second.assigned.len()), (3, 3));
     // A member that does not return after the restart expires.
-    bench.restart();
+    harness.restart();
     for _ in 0..10 {
-        bench.pass(1_000);
-        first.beat(&mut bench);
+        harness.advance(1_000);
+        first.heartbeat(&mut harness);
     }
-    first.beat(&mut bench);
-    assert_eq!(first.reads.len(), 6);
+    first.heartbeat(&mut harness);
+    assert_eq!(first.assigned.len(), 6);
 }
 
 #[test]
-fn the_log_stays_short_whatever_is_written() {
+fn the_log_size_stays_bounded() {
     let config = GroupConfig {
-        log_bytes_rewrite: 100_000,
+        rewrite_threshold_bytes: 100_000,
         ..GroupConfig::default()
     };
-    let mut bench = Bench::with_config(&[("orders", 100)], config);
-    let consumer = Consumer::join(&mut bench, GROUP, join("a", &["orders"]));
+    let mut harness = Harness::with_config(&[("orders", 100)], config);
+    let consumer = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
     let mut longest = 0;
     for round in 0..600 {
         let offsets = (0..100)
             .map(|index| (partition(1, index), offset(round)))
             .collect();
         let by = Some(consumer.caller.clone());
-        bench.ask(GROUP, Request::Commit { by, offsets }).unwrap();
-        longest = longest.max(bench.coordinator.outbox.log_bytes());
-        let end = bench.log_start;
-        bench.log.retain(|batch| batch.header().end_offset() > end);
+        harness
+            .request(
+                GROUP,
+                Request::Commit {
+                    caller: by,
+                    offsets,
+                },
+            )
+            .unwrap();
+        longest = longest.max(harness.coordinator.outbox.log_bytes());
+        let end = harness.log_start;
+        harness
+            .log
+            .retain(|batch| batch.header().end_offset() > end);
     }
-    let groups = bench.coordinator.groups.bytes() as u64;
-    assert!(bench.log_start > Offset::ZERO);
-    let least = config.log_bytes_rewrite;
+    let groups = harness.coordinator.groups.bytes() as u64;
+    assert!(harness.log_start > Offset::ZERO);
+    let least = config.rewrite_threshold_bytes;
     assert!(
         (least..least + 5 * groups + 10_000).contains(&longest),
         "{longest}, {groups}"
     );
-    let read = bench.replay(bench.log_start);
+    let read = harness.replay(harness.log_start);
     assert!(read.log_bytes <= longest);
-    assert_eq!(written(&read.groups), written(&bench.coordinator.groups));
+    assert_eq!(
+        persistent_state(&read.groups),
+        persistent_state(&harness.coordinator.groups)
+    );
 }
 
 #[test]
-fn on_a_full_disk_nothing_is_written_and_nobody_is_lost() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let mut first = Consumer::join(&mut bench, GROUP, join("a", &["orders"]));
-    let second = Consumer::join(&mut bench, GROUP, join("b", &["orders"]));
-    let end = bench.log_end();
-    bench.context.storage_full = true;
-    bench.change_topics(&[("orders", 4)]);
-    first.beat(&mut bench);
-    first.beat(&mut bench);
-    let refused = first.commit(&mut bench, first.reads[0], 1);
-    assert_eq!(refused, Err(Refusal::StorageFull));
-    assert!(bench.ask(GROUP, Request::Leave(second.caller)).is_err());
+fn a_full_disk_blocks_writes_and_expires_no_member() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let mut first = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
+    let second = Consumer::join(&mut harness, GROUP, join("b", &["orders"]));
+    let end = harness.log_end();
+    harness.context.storage_full = true;
+    harness.change_topics(&[("orders", 4)]);
+    first.heartbeat(&mut harness);
+    first.heartbeat(&mut harness);
+    let rejected = first.commit(&mut harness, first.assigned[0], 1);
+    assert_eq!(rejected, Err(Rejection::StorageFull));
+    assert!(
+        harness
+            .request(GROUP, Request::Leave(second.caller))
+            .is_err()
+    );
     for _ in 0..20 {
-        bench.pass(1_000);
+        harness.advance(1_000);
     }
-    assert_eq!(bench.log_end(), end);
+    assert_eq!(harness.log_end(), end);
 
-    bench.context.storage_full = false;
-    first.beat(&mut bench);
-    bench.pass(1_000);
-    settle(&mut bench, &mut [&mut first]);
-    assert_eq!(first.reads.len(), 4, "the other member has expired");
+    harness.context.storage_full = false;
+    first.heartbeat(&mut harness);
+    harness.advance(1_000);
+    settle(&mut harness, &mut [&mut first]);
+    assert_eq!(first.assigned.len(), 4, "the other member has expired");
 }
 
 #[test]
-fn groups_take_no_more_than_they_may() {
+fn groups_stay_within_the_memory_limit() {
     let config = GroupConfig {
         state_bytes_max: 20_000,
         ..GroupConfig::default()
     };
-    let mut bench = Bench::with_config(&[("orders", 2)], config);
+    let mut harness = Harness::with_config(&[("orders", 2)], config);
     let join = |member: &str| Request::Join(Box::new(join(member, &["orders"])));
-    let refused = (0..100).find_map(|number| bench.ask(&format!("g{number}"), join("m")).err());
-    let refused = refused.expect("there is a bound");
+    let rejected =
+        (0..100).find_map(|number| harness.request(&format!("g{number}"), join("m")).err());
+    let rejected = rejected.expect("there is a bound");
     assert!(
-        matches!(refused, Refusal::TooManyGroups { .. }),
-        "{refused}"
+        matches!(rejected, Rejection::TooManyGroups { .. }),
+        "{rejected}"
     );
-    assert!(bench.coordinator.groups.bytes() < 22_000);
+    assert!(harness.coordinator.groups.bytes() < 22_000);
     assert!(
-        bench.ask("g0", join("m")).is_ok(),
+        harness.request("g0", join("m")).is_ok(),
         "an existing member may rejoin"
     );
     let offsets = vec![(partition(1, 0), offset(1))];
     assert!(
-        bench
-            .ask("new", Request::Commit { by: None, offsets })
+        harness
+            .request(
+                "new",
+                Request::Commit {
+                    caller: None,
+                    offsets
+                }
+            )
             .is_err()
     );
 }

@@ -56,11 +56,13 @@ pub(super) fn decode(bytes: &[u8]) -> Result<State, FileError> {
         position,
         detail: detail.into(),
     };
-    let cut = || damaged(bytes.len(), "the file is truncated");
-    let (covered, rest) = bytes.split_at_checked(HEADER_BYTES - 4).ok_or_else(cut)?;
-    let (crc, message) = rest.split_first_chunk::<4>().ok_or_else(cut)?;
-    let (magic, rest) = covered.split_first_chunk::<8>().ok_or_else(cut)?;
-    let (version, len) = rest.split_first_chunk::<4>().ok_or_else(cut)?;
+    let truncated = || damaged(bytes.len(), "the file is truncated");
+    let (covered, rest) = bytes
+        .split_at_checked(HEADER_BYTES - 4)
+        .ok_or_else(truncated)?;
+    let (crc, message) = rest.split_first_chunk::<4>().ok_or_else(truncated)?;
+    let (magic, rest) = covered.split_first_chunk::<8>().ok_or_else(truncated)?;
+    let (version, len) = rest.split_first_chunk::<4>().ok_or_else(truncated)?;
     if magic != MAGIC {
         return Err(damaged(0, "the file is not an identity file"));
     }

@@ -35,35 +35,35 @@ fn new(disk: &SimDisk) -> Identity {
 /// A directory whose broker 1 is running under incarnation 1.
 fn running(disk: &SimDisk) -> Identity {
     let mut identity = new(disk);
-    identity.form(CLUSTER).unwrap();
+    identity.bind_cluster(CLUSTER).unwrap();
     identity.begin_incarnation(id(1), 1_000).unwrap();
     identity.confirm(id(1), BrokerId(1)).unwrap();
     identity
 }
 
 /// The startup state without the wall time.
-fn found(identity: &Identity) -> (bool, bool, bool, Option<&str>) {
-    let Opened {
+fn startup_flags(identity: &Identity) -> (bool, bool, bool, Option<&str>) {
+    let StartupState {
         created,
         clean,
-        other_boot,
+        rebooted,
         poisoned,
         ..
-    } = identity.opened();
-    (*created, *clean, *other_boot, poisoned.as_deref())
+    } = identity.startup_state();
+    (*created, *clean, *rebooted, poisoned.as_deref())
 }
 
 #[test]
-fn an_empty_directory_gets_an_identity_that_stays() {
+fn an_empty_directory_gets_a_durable_identity() {
     let disk = SimDisk::new(1);
     let identity = new(&disk);
-    assert_eq!(found(&identity), (true, false, false, None));
+    assert_eq!(startup_flags(&identity), (true, false, false, None));
     assert_eq!(
         (identity.storage(), identity.cluster(), identity.broker()),
         (STORAGE, None, None)
     );
     let identity = open(&disk.crash(Survival::Nothing));
-    assert_eq!(found(&identity), (false, false, false, None));
+    assert_eq!(startup_flags(&identity), (false, false, false, None));
     assert_eq!(identity.storage(), STORAGE);
 }
 
@@ -74,15 +74,18 @@ fn a_registered_broker_knows_all_its_ids() {
     let identity = open(&disk.crash(Survival::Nothing));
     let ids = (identity.storage(), identity.cluster(), identity.broker());
     assert_eq!(ids, (STORAGE, Some(CLUSTER), Some(BrokerId(1))));
-    assert_eq!(identity.opened().last_wall_ms, Some(1_000));
+    assert_eq!(identity.startup_state().last_wall_ms, Some(1_000));
 }
 
 #[test]
 fn a_directory_is_formed_once() {
     let disk = SimDisk::new(1);
     let mut identity = running(&disk);
-    identity.form(CLUSTER).unwrap();
-    let error = identity.form(ClusterId(STORAGE.0)).unwrap_err().to_string();
+    identity.bind_cluster(CLUSTER).unwrap();
+    let error = identity
+        .bind_cluster(ClusterId(STORAGE.0))
+        .unwrap_err()
+        .to_string();
     assert_eq!(
         error,
         format!("this is cluster {CLUSTER} already; it cannot be formed again")
@@ -111,11 +114,11 @@ fn a_stop_is_clean_until_the_next_incarnation() {
     running(&disk).mark_clean(2_000).unwrap();
     let disk = disk.crash(Survival::Nothing);
     let mut identity = open(&disk);
-    assert_eq!(found(&identity), (false, true, false, None));
-    assert_eq!(identity.opened().last_wall_ms, Some(2_000));
+    assert_eq!(startup_flags(&identity), (false, true, false, None));
+    assert_eq!(identity.startup_state().last_wall_ms, Some(2_000));
     identity.begin_incarnation(id(2), 3_000).unwrap();
     assert_eq!(
-        found(&open(&disk.crash(Survival::Nothing))),
+        startup_flags(&open(&disk.crash(Survival::Nothing))),
         (false, false, false, None)
     );
 }
@@ -155,7 +158,7 @@ fn a_broker_starts_however_long_the_quorum_was_lost() {
 }
 
 #[test]
-fn starts_that_fail_once_they_are_registered_do_not_use_the_incarnations_up() {
+fn starts_that_fail_after_registration_do_not_exhaust_incarnations() {
     let disk = SimDisk::new(1);
     drop(running(&disk));
     let other = "1b4c0b1e-0000-4000-8000-000000000002";
@@ -163,29 +166,32 @@ fn starts_that_fail_once_they_are_registered_do_not_use_the_incarnations_up() {
     for number in 2..starts {
         let mut identity = open_at(&disk, other).unwrap();
         identity.begin_incarnation(id(number), 0).unwrap();
-        identity.registered(id(number)).unwrap();
+        identity.prune_incarnations(id(number)).unwrap();
     }
     let identity = open_at(&disk.crash(Survival::Nothing), other).unwrap();
     assert!(identity.incarnations().contains(&id(starts - 1)));
     assert!(identity.incarnations().len() <= 3);
-    assert!(identity.opened().other_boot, "the startup state is kept");
+    assert!(
+        identity.startup_state().rebooted,
+        "the startup state is kept"
+    );
 }
 
 #[test]
-fn another_boot_is_reported_until_a_registration_is_confirmed() {
+fn a_reboot_is_reported_until_a_registration_is_confirmed() {
     let disk = SimDisk::new(1);
     drop(running(&disk));
     let other = "1b4c0b1e-0000-4000-8000-000000000002";
     for number in 2..4 {
         let mut identity = open_at(&disk, other).unwrap();
-        assert_eq!(found(&identity), (false, false, true, None));
+        assert_eq!(startup_flags(&identity), (false, false, true, None));
         identity.begin_incarnation(id(number), 0).unwrap();
     }
     let mut identity = open_at(&disk, other).unwrap();
     identity.confirm(id(3), BrokerId(1)).unwrap();
-    assert!(!open_at(&disk, other).unwrap().opened().other_boot);
+    assert!(!open_at(&disk, other).unwrap().startup_state().rebooted);
     assert!(
-        open_at(&disk, "").unwrap().opened().other_boot,
+        open_at(&disk, "").unwrap().startup_state().rebooted,
         "a host without a boot id may have rebooted"
     );
 }
@@ -199,24 +205,29 @@ fn poison_is_reported_until_a_registration_is_confirmed() {
     let crashed = disk.crash(Survival::Nothing);
     for _ in 0..2 {
         let expected = (false, false, false, Some("sync topics/x: EIO"));
-        assert_eq!(found(&open(&crashed)), expected);
+        assert_eq!(startup_flags(&open(&crashed)), expected);
     }
     identity.begin_incarnation(id(2), 0).unwrap();
     identity.confirm(id(2), BrokerId(1)).unwrap();
-    assert_eq!(open(&disk.crash(Survival::Nothing)).opened().poisoned, None);
+    assert_eq!(
+        open(&disk.crash(Survival::Nothing))
+            .startup_state()
+            .poisoned,
+        None
+    );
 }
 
 #[test]
-fn a_long_reason_is_cut() {
+fn a_long_reason_is_truncated() {
     let disk = SimDisk::new(1);
     drop(running(&disk));
     Identity::poison(&disk, &"x".repeat(5_000)).unwrap();
-    let poisoned = open(&disk).opened().poisoned.clone().unwrap();
+    let poisoned = open(&disk).startup_state().poisoned.clone().unwrap();
     assert_eq!(poisoned.len(), POISON_REASON_BYTES_MAX);
 }
 
 /// Asserts that opening fails with an error that names the file.
-fn refuses(disk: &SimDisk, about: &str) -> String {
+fn assert_open_fails(disk: &SimDisk, about: &str) -> String {
     let before = disk.files();
     let error = open_at(disk, BOOT)
         .err()
@@ -230,32 +241,32 @@ fn refuses(disk: &SimDisk, about: &str) -> String {
 }
 
 #[test]
-fn a_flipped_bit_or_a_missing_byte_anywhere_refuses_to_start() {
+fn any_flipped_bit_or_missing_byte_prevents_startup() {
     let disk = SimDisk::new(1);
     drop(running(&disk));
     for byte in 0..disk.read(Path::new(FILE)).unwrap().len() as u64 {
         for bit in 0..8 {
             let damaged = disk.snapshot();
             damaged.corrupt(Path::new(FILE), byte, bit);
-            refuses(&damaged, &format!("bit {bit} of byte {byte}"));
+            assert_open_fails(&damaged, &format!("bit {bit} of byte {byte}"));
         }
         let damaged = disk.snapshot();
         damaged.truncate(Path::new(FILE), byte);
-        let message = refuses(&damaged, &format!("cut at {byte}"));
+        let message = assert_open_fails(&damaged, &format!("cut at {byte}"));
         assert!(message.contains("restore the file"), "{message}");
     }
     let longer = disk.snapshot();
     let len = disk.read(Path::new(FILE)).unwrap().len() as u64;
     longer.truncate(Path::new(FILE), len + 1);
-    refuses(&longer, "extended");
+    assert_open_fails(&longer, "extended");
 }
 
 #[test]
-fn a_missing_identity_with_data_beside_it_refuses_to_start() {
+fn a_missing_identity_next_to_data_prevents_startup() {
     for dir in DATA_DIRS {
         let disk = SimDisk::new(1);
         disk.create_dir_all(Path::new(dir)).unwrap();
-        let message = refuses(&disk, dir);
+        let message = assert_open_fails(&disk, dir);
         let expected = format!(
             "identity is damaged at byte 0: the file is missing, but {dir} is there; {REMEDY}"
         );
@@ -278,10 +289,10 @@ fn a_newer_version_stops_with_an_error() {
 }
 
 #[test]
-fn power_loss_at_any_call_leaves_the_identity_of_before_or_after() {
+fn power_loss_at_any_call_leaves_the_old_or_new_identity() {
     type Step = fn(&mut Identity);
     let steps: [Step; 5] = [
-        |identity| identity.form(CLUSTER).unwrap(),
+        |identity| identity.bind_cluster(CLUSTER).unwrap(),
         |identity| identity.begin_incarnation(id(1), 1).unwrap(),
         |identity| identity.confirm(id(1), BrokerId(1)).unwrap(),
         |identity| identity.mark_clean(2).unwrap(),
@@ -314,7 +325,7 @@ fn power_loss_at_any_call_leaves_the_identity_of_before_or_after() {
 }
 
 #[test]
-fn power_loss_while_the_first_identity_is_made_leaves_an_empty_directory_or_it() {
+fn power_loss_during_creation_leaves_an_empty_directory_or_the_identity() {
     let disk = SimDisk::new(5);
     disk.record_snapshots();
     drop(new(&disk));
@@ -322,7 +333,7 @@ fn power_loss_while_the_first_identity_is_made_leaves_an_empty_directory_or_it()
         for seed in 0..8 {
             let opened = open(&image.crash(Survival::Seeded(seed)));
             assert_eq!(
-                opened.opened().created,
+                opened.startup_state().created,
                 opened.storage() != STORAGE,
                 "seed {seed}"
             );
@@ -331,7 +342,7 @@ fn power_loss_while_the_first_identity_is_made_leaves_an_empty_directory_or_it()
 }
 
 #[test]
-fn what_could_not_be_written_is_not_taken_for_written() {
+fn a_failed_write_does_not_change_the_state() {
     for op in [SimOp::Write, SimOp::Sync, SimOp::Rename, SimOp::SyncDir] {
         let disk = SimDisk::new(1);
         let mut identity = running(&disk);
@@ -344,7 +355,7 @@ fn what_could_not_be_written_is_not_taken_for_written() {
 }
 
 #[test]
-fn after_a_failed_sync_nothing_is_tried_again() {
+fn nothing_is_retried_after_a_failed_sync() {
     let failing = [
         (SimOp::Write, false, true),
         (SimOp::Sync, false, true),
@@ -358,7 +369,7 @@ fn after_a_failed_sync_nothing_is_tried_again() {
         // Neither is running out of file descriptors.
         (SimOp::Open, false, false),
     ];
-    for (op, full, is_final) in failing {
+    for (op, full, is_fatal) in failing {
         let disk = SimDisk::new(1);
         let mut identity = running(&disk);
         let fault = Fault::once(op);
@@ -367,13 +378,13 @@ fn after_a_failed_sync_nothing_is_tried_again() {
             false => fault,
         });
         let error = identity.begin_incarnation(id(2), 0).unwrap_err();
-        assert_eq!(error.is_final(), is_final, "{op:?} {full:?}: {error}");
+        assert_eq!(error.is_fatal(), is_fatal, "{op:?} {full:?}: {error}");
         let again = identity.begin_incarnation(id(3), 0);
-        match is_final {
+        match is_fatal {
             true => assert!(matches!(again, Err(MetadataError::Failed)), "{op:?}"),
             false => again.unwrap(),
         }
         let clean = identity.mark_clean(0);
-        assert_eq!(clean.is_err(), is_final, "{op:?}: nor does it stop cleanly");
+        assert_eq!(clean.is_err(), is_fatal, "{op:?}: nor does it stop cleanly");
     }
 }

@@ -4,8 +4,8 @@ use super::Image;
 use super::brokers::invalid;
 use crate::ids::BrokerId;
 use crate::limits::REPLICATION_FACTOR_MAX;
-use crate::metadata::parts::{Duty, Partition};
-use crate::metadata::refused::Refused;
+use crate::metadata::entities::{AdminState, Partition};
+use crate::metadata::rejected::Rejected;
 
 impl Image {
     /// Validates the replicas of one partition. A broker that is being decommissioned may appear
@@ -13,8 +13,8 @@ impl Image {
     pub(super) fn check_assignment(
         &self,
         replicas: &[BrokerId],
-        present: &[BrokerId],
-    ) -> Result<(), Refused> {
+        current: &[BrokerId],
+    ) -> Result<(), Rejected> {
         if !(1..=REPLICATION_FACTOR_MAX as usize).contains(&replicas.len()) {
             let allowed = format!("name 1 to {REPLICATION_FACTOR_MAX} brokers for each partition");
             let given = format!("{} brokers", replicas.len());
@@ -26,12 +26,17 @@ impl Image {
                 Some(_) if replicas.iter().take(position).any(|other| other == id) => {
                     "appears twice; name each once"
                 }
-                Some(broker) if broker.duty == Duty::Leaving && !present.contains(id) => {
+                Some(broker)
+                    if broker.admin_state == AdminState::Leaving && !current.contains(id) =>
+                {
                     "is being decommissioned; name another, or undrain it"
                 }
                 Some(_) => continue,
             };
-            return Err(rejected(replicas, &format!("broker {id} {problem}")));
+            return Err(invalid_assignment(
+                replicas,
+                &format!("broker {id} {problem}"),
+            ));
         }
         Ok(())
     }
@@ -43,7 +48,7 @@ impl Image {
         assignments: &[Vec<BrokerId>],
         count: u32,
         factors: [u32; 2],
-    ) -> Result<Vec<Partition>, Refused> {
+    ) -> Result<Vec<Partition>, Rejected> {
         if assignments.len() != count as usize {
             let given = format!("{} partitions", assignments.len());
             let allowed = format!("give one assignment for each of the {count} new partitions");
@@ -56,22 +61,22 @@ impl Image {
             if !factors.contains(&(replicas.len() as u32)) {
                 let [factor, _] = factors;
                 let allowed = format!("name {factor} brokers, as for other partitions");
-                return Err(rejected(replicas, &allowed));
+                return Err(invalid_assignment(replicas, &allowed));
             }
-            if !replicas.iter().any(|id| live.has(*id)) {
-                return Err(rejected(
+            if !replicas.iter().any(|id| live.contains(*id)) {
+                return Err(invalid_assignment(
                     replicas,
                     "all of them are down; name a live broker",
                 ));
             }
             partitions.push(self.new_partition(replicas.clone(), &live));
         }
-        self.check_room(&partitions)?;
+        self.check_replica_limit(&partitions)?;
         Ok(partitions)
     }
 }
 
-fn rejected(replicas: &[BrokerId], allowed: &str) -> Refused {
+fn invalid_assignment(replicas: &[BrokerId], allowed: &str) -> Rejected {
     let ids: Vec<String> = replicas.iter().map(ToString::to_string).collect();
     invalid("assignments", &ids.join(","), allowed)
 }

@@ -15,15 +15,15 @@ use crate::metadata::applied::{Applied, Registered};
 use crate::metadata::command::{
     ConfirmIncarnation, LostWrites, OPERATOR_LEVEL, REPLICAS_LEVEL, RegisterBroker,
 };
-use crate::metadata::parts::{Broker, Duty};
-use crate::metadata::refused::Refused;
+use crate::metadata::entities::{AdminState, Broker};
+use crate::metadata::rejected::Rejected;
 use crate::names::is_namespace;
 
 impl Image {
     pub(super) fn register_broker(
         &mut self,
         register: &RegisterBroker,
-    ) -> Result<Registered, Refused> {
+    ) -> Result<Registered, Rejected> {
         let Some(&incarnation) = register.incarnations.last() else {
             return Err(invalid(
                 "incarnations",
@@ -32,7 +32,7 @@ impl Image {
             ));
         };
         if let Some(broker) = self.retired(register.storage) {
-            return Err(Refused::BrokerRetired { broker });
+            return Err(Rejected::BrokerRetired { broker });
         }
         self.check_registration(register)?;
         let keeps_rack = register.rack.is_empty() && self.feature_level >= OPERATOR_LEVEL;
@@ -50,15 +50,15 @@ impl Image {
                     broker: broker.id,
                     epoch: broker.epoch,
                     rolled_back: false,
-                    led: Vec::new(),
+                    led_partitions: Vec::new(),
                 });
             }
             Some(broker) => broker.id,
             None => self.check_new_broker(register)?,
         };
-        let known = self.brokers.get(&id);
+        let existing = self.brokers.get(&id);
         let rolled_back =
-            known.is_some_and(|broker| !register.incarnations.contains(&broker.incarnation));
+            existing.is_some_and(|broker| !register.incarnations.contains(&broker.incarnation));
         let epoch = BrokerEpoch(self.next_revision().0);
         let broker = Broker {
             id,
@@ -69,27 +69,29 @@ impl Image {
             incarnation,
             feature_level_max: register.feature_level_max,
             addresses: register.addresses.clone(),
-            rack: match known {
-                Some(known) if keeps_rack => known.rack.clone(),
+            rack: match existing {
+                Some(existing) if keeps_rack => existing.rack.clone(),
                 _ => register.rack.clone(),
             },
             fenced: false,
-            duty: known.map(|broker| broker.duty).unwrap_or_default(),
-            impairment: known.and_then(|broker| broker.impairment),
-            replicas: known.map_or(0, |broker| broker.replicas),
+            admin_state: existing
+                .map(|broker| broker.admin_state)
+                .unwrap_or_default(),
+            impairment: existing.and_then(|broker| broker.impairment),
+            replicas: existing.map_or(0, |broker| broker.replicas),
         };
         let is_first = self.brokers.is_empty();
         self.brokers.insert(id, broker);
         if is_first {
-            self.give_orphans(id);
+            self.assign_orphans(id);
         }
         self.next_broker = self.next_broker.max(BrokerId(id.0 + 1));
         let led = if self.feature_level >= REPLICAS_LEVEL && self.brokers.len() > 1 {
-            let lost = match rolled_back {
+            let lost_writes = match rolled_back {
                 true => LostWrites::Any,
                 false => register.lost_writes,
             };
-            self.note_lost_writes(id, lost);
+            self.record_lost_writes(id, lost_writes);
             self.set_fenced(id, true);
             self.grow_groups_topic();
             Vec::new()
@@ -100,22 +102,22 @@ impl Image {
             broker: id,
             epoch,
             rolled_back,
-            led,
+            led_partitions: led,
         })
     }
 
-    pub(super) fn set_rack(&mut self, broker: BrokerId, rack: &str) -> Result<Applied, Refused> {
+    pub(super) fn set_rack(&mut self, broker: BrokerId, rack: &str) -> Result<Applied, Rejected> {
         check_rack(rack)?;
-        let known = self.brokers.get_mut(&broker);
-        let known = known.ok_or(Refused::BrokerNotFound { broker })?;
-        if known.rack == rack {
-            return Ok(Applied::Nothing);
+        let existing = self.brokers.get_mut(&broker);
+        let existing = existing.ok_or(Rejected::BrokerNotFound { broker })?;
+        if existing.rack == rack {
+            return Ok(Applied::NoChange);
         }
-        rack.clone_into(&mut known.rack);
+        rack.clone_into(&mut existing.rack);
         Ok(Applied::RackSet)
     }
 
-    fn check_registration(&self, register: &RegisterBroker) -> Result<(), Refused> {
+    fn check_registration(&self, register: &RegisterBroker) -> Result<(), Rejected> {
         let RegisterBroker {
             storage,
             incarnations,
@@ -146,14 +148,14 @@ impl Image {
         check_addresses(addresses)?;
         if *feature_level_max < self.feature_level {
             let (needed, level) = (self.feature_level, *feature_level_max);
-            return Err(Refused::BrokerTooOld { needed, level });
+            return Err(Rejected::BrokerTooOld { needed, level });
         }
-        let namesake = self.brokers.values().find(|broker| {
-            let has_given_up = broker.fenced && broker.duty == Duty::Leaving;
-            broker.node_name == *node_name && broker.storage != *storage && !has_given_up
+        let same_name = self.brokers.values().find(|broker| {
+            let is_replaceable = broker.fenced && broker.admin_state == AdminState::Leaving;
+            broker.node_name == *node_name && broker.storage != *storage && !is_replaceable
         });
-        match namesake {
-            Some(broker) => Err(Refused::NodeNameTaken {
+        match same_name {
+            Some(broker) => Err(Rejected::NodeNameTaken {
                 node_name: node_name.clone(),
                 broker: broker.id,
             }),
@@ -162,9 +164,9 @@ impl Image {
     }
 
     /// Validates a broker with an unknown data directory and returns the id it gets.
-    fn check_new_broker(&self, register: &RegisterBroker) -> Result<BrokerId, Refused> {
+    fn check_new_broker(&self, register: &RegisterBroker) -> Result<BrokerId, Rejected> {
         if self.brokers.len() + self.retired.len() >= BROKERS_MAX {
-            return Err(Refused::LimitExceeded {
+            return Err(Rejected::LimitExceeded {
                 what: "brokers",
                 limit: BROKERS_MAX as u64,
                 remedy: "use another cluster; ids of brokers are never reused",
@@ -175,7 +177,7 @@ impl Image {
                 if self.brokers.is_empty() && cluster.first_storage != register.storage =>
             {
                 let (storage, first) = (register.storage, cluster.first_storage);
-                Err(Refused::NotTheFirstStorage { storage, first })
+                Err(Rejected::NotTheFirstStorage { storage, first })
             }
             _ => {
                 self.check_orphans()?;
@@ -186,10 +188,10 @@ impl Image {
 
     /// Checks that the first broker can hold all partitions without replicas, see
     /// [`Image::restored`].
-    fn check_orphans(&self) -> Result<(), Refused> {
+    fn check_orphans(&self) -> Result<(), Rejected> {
         let partitions = self.all_topics().map(|topic| topic.partitions.len());
         if self.brokers.is_empty() && partitions.sum::<usize>() > BROKER_PARTITIONS_MAX {
-            return Err(Refused::LimitExceeded {
+            return Err(Rejected::LimitExceeded {
                 what: "partitions on one broker",
                 limit: BROKER_PARTITIONS_MAX as u64,
                 remedy: "restore fewer topics",
@@ -200,8 +202,8 @@ impl Image {
 
     /// Assigns the partitions without replicas, which only a restored image has, to the first
     /// broker.
-    fn give_orphans(&mut self, broker: BrokerId) {
-        let mut given = 0;
+    fn assign_orphans(&mut self, broker: BrokerId) {
+        let mut assigned = 0;
         for topic in self.all_topics_mut() {
             if topic
                 .partitions
@@ -215,11 +217,11 @@ impl Image {
                 partition.replicas = vec![broker];
                 partition.leader = Some(broker);
                 partition.isr = vec![broker];
-                given += 1;
+                assigned += 1;
             }
         }
         if let Some(broker) = self.brokers.get_mut(&broker) {
-            broker.replicas += given;
+            broker.replicas += assigned;
         }
     }
 
@@ -255,27 +257,27 @@ impl Image {
     pub(super) fn confirm_incarnation(
         &mut self,
         confirm: &ConfirmIncarnation,
-    ) -> Result<Applied, Refused> {
+    ) -> Result<Applied, Rejected> {
         let Some(broker) = self.brokers.get_mut(&confirm.broker) else {
-            return Err(Refused::BrokerNotFound {
+            return Err(Rejected::BrokerNotFound {
                 broker: confirm.broker,
             });
         };
         if broker.epoch != confirm.epoch {
             let (current, given) = (broker.epoch, confirm.epoch);
-            return Err(Refused::BrokerEpochStale {
+            return Err(Rejected::BrokerEpochStale {
                 broker: confirm.broker,
                 current,
                 given,
             });
         }
         broker.incarnation = confirm.incarnation;
-        self.forget_last_known(confirm.broker);
+        self.clear_last_known(confirm.broker);
         Ok(Applied::IncarnationConfirmed)
     }
 }
 
-fn check_rack(rack: &str) -> Result<(), Refused> {
+fn check_rack(rack: &str) -> Result<(), Rejected> {
     if rack.len() > NODE_NAME_BYTES_MAX {
         let allowed = format!("give at most {NODE_NAME_BYTES_MAX} bytes");
         return Err(invalid("rack", rack, &allowed));
@@ -283,7 +285,7 @@ fn check_rack(rack: &str) -> Result<(), Refused> {
     Ok(())
 }
 
-fn check_addresses(addresses: &BTreeMap<String, String>) -> Result<(), Refused> {
+fn check_addresses(addresses: &BTreeMap<String, String>) -> Result<(), Rejected> {
     if addresses.len() > LISTENERS_MAX {
         let allowed = format!("give addresses for at most {LISTENERS_MAX} listeners");
         return Err(invalid("addresses", &addresses.len().to_string(), &allowed));
@@ -315,8 +317,8 @@ fn is_host_and_port(text: &str) -> bool {
     (bracketed || plain) && port.parse().is_ok_and(|port: u16| port > 0)
 }
 
-pub(super) fn invalid(field: &'static str, given: &str, allowed: &str) -> Refused {
-    Refused::Invalid {
+pub(super) fn invalid(field: &'static str, given: &str, allowed: &str) -> Rejected {
+    Rejected::Invalid {
         field,
         given: given.to_owned(),
         allowed: allowed.to_owned(),

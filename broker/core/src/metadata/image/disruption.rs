@@ -5,8 +5,8 @@ use crate::ids::BrokerId;
 use crate::limits::DISRUPTION_TOKEN_MS;
 use crate::metadata::applied::Applied;
 use crate::metadata::command::KAFKA_LEVEL;
-use crate::metadata::parts::{DisruptionToken, Partition};
-use crate::metadata::refused::Refused;
+use crate::metadata::entities::{DisruptionToken, Partition};
+use crate::metadata::rejected::Rejected;
 
 impl Image {
     /// Returns the permission to stop that a broker holds, if any. It may have expired.
@@ -18,24 +18,24 @@ impl Image {
     pub fn may_any_broker_stop(&self) -> bool {
         self.disruption_token.is_none()
             && self.brokers().all(|broker| !broker.fenced)
-            && self.partition_that_needs(|_| true).is_none()
+            && self.partition_at_risk(|_| true).is_none()
     }
 
     pub(super) fn take_disruption_token(
         &mut self,
         broker: BrokerId,
         time_ms: i64,
-    ) -> Result<Applied, Refused> {
+    ) -> Result<Applied, Rejected> {
         self.broker(broker)
-            .ok_or(Refused::BrokerNotFound { broker })?;
-        if let Some(cause) = self.obstacle_to_stop(broker, time_ms) {
-            return Err(Refused::DisruptionUnsafe { broker, cause });
+            .ok_or(Rejected::BrokerNotFound { broker })?;
+        if let Some(cause) = self.disruption_blocker(broker, time_ms) {
+            return Err(Rejected::DisruptionUnsafe { broker, cause });
         }
         self.disruption_token = Some(DisruptionToken {
             broker,
             expire_time_ms: time_ms.saturating_add(DISRUPTION_TOKEN_MS),
         });
-        self.elect_again(broker);
+        self.reelect_leaders(broker);
         Ok(Applied::DisruptionTokenChanged)
     }
 
@@ -44,13 +44,13 @@ impl Image {
             .disruption_token
             .take_if(|token| token.broker == broker);
         if returned.is_none() {
-            return Applied::Nothing;
+            return Applied::NoChange;
         }
-        self.elect_again(broker);
+        self.reelect_leaders(broker);
         Applied::DisruptionTokenChanged
     }
 
-    fn obstacle_to_stop(&self, broker: BrokerId, time_ms: i64) -> Option<String> {
+    fn disruption_blocker(&self, broker: BrokerId, time_ms: i64) -> Option<String> {
         if let Some(token) = self.disruption_token
             && token.broker != broker
             && time_ms < token.expire_time_ms
@@ -64,13 +64,13 @@ impl Image {
         {
             return Some(format!("broker {} is down", down.id));
         }
-        self.partition_that_needs(|member| *member == broker)
+        self.partition_at_risk(|member| *member == broker)
     }
 
-    /// Describes a partition whose ISR would be too small without a broker that matches `stops`. A
+    /// Describes a partition whose ISR would be too small without a broker that matches `is_stopping`. A
     /// topic that requires all its replicas pauses at every restart anyway, so only its other
     /// replicas must be in sync.
-    fn partition_that_needs(&self, stops: impl Fn(&BrokerId) -> bool) -> Option<String> {
+    fn partition_at_risk(&self, is_stopping: impl Fn(&BrokerId) -> bool) -> Option<String> {
         self.all_topics().find_map(|topic| {
             let needed = |partition: &Partition| {
                 let replicas = match self.feature_level >= KAFKA_LEVEL {
@@ -81,7 +81,7 @@ impl Image {
             };
             let mut partitions = topic.partitions.iter().enumerate();
             let (index, partition) = partitions.find(|(_, partition)| {
-                partition.isr.len() <= needed(partition) && partition.isr.iter().any(&stops)
+                partition.isr.len() <= needed(partition) && partition.isr.iter().any(&is_stopping)
             })?;
             let needed = needed(partition);
             Some(format!(

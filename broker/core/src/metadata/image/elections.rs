@@ -9,39 +9,39 @@ use super::live::LiveBrokers;
 use crate::ids::{BrokerId, Peer};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::LostWrites;
-use crate::metadata::parts::{Partition, Topic};
-use crate::metadata::refused::Refused;
+use crate::metadata::entities::{Partition, Topic};
+use crate::metadata::rejected::Rejected;
 use crate::metadata::topic_config::Durability;
 
 impl Image {
-    pub(super) fn fence_broker(&mut self, broker: Peer) -> Result<Applied, Refused> {
+    pub(super) fn fence_broker(&mut self, broker: Peer) -> Result<Applied, Rejected> {
         // In a single-broker cluster there is no other broker to take over.
         if self.is_fenced(broker)? || self.brokers.len() == 1 {
-            return Ok(Applied::Nothing);
+            return Ok(Applied::NoChange);
         }
         self.set_fenced(broker.broker, true);
         Ok(Applied::BrokerFenced)
     }
 
-    pub(super) fn unfence_broker(&mut self, broker: Peer) -> Result<Applied, Refused> {
+    pub(super) fn unfence_broker(&mut self, broker: Peer) -> Result<Applied, Rejected> {
         if !self.is_fenced(broker)? {
-            return Ok(Applied::Nothing);
+            return Ok(Applied::NoChange);
         }
         self.set_fenced(broker.broker, false);
         Ok(Applied::BrokerUnfenced)
     }
 
-    /// Whether a broker is fenced. Fails if `given` is not its current registration.
-    pub(super) fn is_fenced(&self, given: Peer) -> Result<bool, Refused> {
-        let Peer { broker, epoch } = given;
+    /// Whether a broker is fenced. Fails if `peer` is not its current registration.
+    pub(super) fn is_fenced(&self, peer: Peer) -> Result<bool, Rejected> {
+        let Peer { broker, epoch } = peer;
         match self.brokers.get(&broker) {
-            None => Err(Refused::BrokerNotFound { broker }),
-            Some(known) if known.epoch != epoch => Err(Refused::BrokerEpochStale {
+            None => Err(Rejected::BrokerNotFound { broker }),
+            Some(existing) if existing.epoch != epoch => Err(Rejected::BrokerEpochStale {
                 broker,
-                current: known.epoch,
+                current: existing.epoch,
                 given: epoch,
             }),
-            Some(known) => Ok(known.fenced),
+            Some(existing) => Ok(existing.fenced),
         }
     }
 
@@ -50,21 +50,21 @@ impl Image {
     pub fn displaced_leaders(&self) -> impl Iterator<Item = (PartitionKey, &Partition)> {
         let live = self.live_brokers();
         self.all_partitions().filter(move |(_, partition)| {
-            partition.moving_to.is_empty() && !partition.is_led_as_preferred(&live)
+            partition.moving_to.is_empty() && !partition.has_preferred_leader(&live)
         })
     }
 
     /// Fences or unfences a broker and re-elects the leaders of its partitions.
     pub(super) fn set_fenced(&mut self, broker: BrokerId, fenced: bool) {
-        if let Some(known) = self.brokers.get_mut(&broker) {
-            known.fenced = fenced;
+        if let Some(existing) = self.brokers.get_mut(&broker) {
+            existing.fenced = fenced;
         }
         if fenced {
             self.disruption_token = None;
         }
         let live = self.live_brokers_with_load();
-        self.change_partitions_of(broker, |partition, rule| {
-            partition.elect(&live, rule);
+        self.change_partitions_of(broker, |partition, settings| {
+            partition.elect(&live, settings);
             // Bump unconditionally: a pending ISR change may rest on the broker's previous state.
             partition.epoch += 1;
         });
@@ -72,33 +72,33 @@ impl Image {
 
     /// Records the writes that a restarted broker lost, either in all its partitions or only in
     /// those that acknowledge before syncing.
-    pub(super) fn note_lost_writes(&mut self, broker: BrokerId, lost: LostWrites) {
-        self.change_partitions_of(broker, |partition, rule| {
+    pub(super) fn record_lost_writes(&mut self, broker: BrokerId, lost: LostWrites) {
+        self.change_partitions_of(broker, |partition, settings| {
             if let Some(end) = partition.last_known.get_mut(&broker) {
                 *end = None;
             }
             let has_lost = match lost {
                 LostWrites::None => false,
-                LostWrites::Unsynced => rule.durability == Durability::Replicated,
+                LostWrites::Unsynced => settings.durability == Durability::Replicated,
                 LostWrites::Any => true,
             };
             if has_lost {
-                partition.leave_out(broker);
+                partition.demote_after_loss(broker);
             }
         });
     }
 
     /// Clears `last_known` for the partitions that a running broker leads. It has all committed
     /// records, so the other replicas' losses no longer matter.
-    pub(super) fn forget_last_known(&mut self, leader: BrokerId) {
-        let waits = |partition: &Partition| {
+    pub(super) fn clear_last_known(&mut self, leader: BrokerId) {
+        let has_last_known = |partition: &Partition| {
             partition.leader == Some(leader) && !partition.last_known.is_empty()
         };
         for topic in self.all_topics_mut() {
-            if topic.partitions.iter().any(waits) {
+            if topic.partitions.iter().any(has_last_known) {
                 let partitions = Arc::make_mut(topic).partitions.iter_mut();
                 partitions
-                    .filter(|partition| waits(partition))
+                    .filter(|partition| has_last_known(partition))
                     .for_each(|partition| partition.last_known.clear());
             }
         }
@@ -108,18 +108,22 @@ impl Image {
     pub(super) fn change_partitions_of(
         &mut self,
         broker: BrokerId,
-        mut change: impl FnMut(&mut Partition, ElectionRule),
+        mut change: impl FnMut(&mut Partition, ElectionSettings),
     ) {
         let durability = self.default_durability();
         for topic in self.all_topics_mut() {
-            let holds = |partition: &Partition| partition.replicas.contains(&broker);
-            if !topic.partitions.iter().any(holds) {
+            let has_replica = |partition: &Partition| partition.replicas.contains(&broker);
+            if !topic.partitions.iter().any(has_replica) {
                 continue;
             }
             let topic = Arc::make_mut(topic);
-            let rule = ElectionRule::of(topic, durability);
-            for partition in topic.partitions.iter_mut().filter(|one| holds(one)) {
-                change(partition, rule);
+            let settings = ElectionSettings::of(topic, durability);
+            for partition in topic
+                .partitions
+                .iter_mut()
+                .filter(|partition| has_replica(partition))
+            {
+                change(partition, settings);
             }
         }
     }
@@ -134,14 +138,14 @@ impl Image {
 
 /// The topic settings that govern an election.
 #[derive(Clone, Copy)]
-pub(super) struct ElectionRule {
+pub(super) struct ElectionSettings {
     pub(super) min_in_sync: u32,
     durability: Durability,
 }
 
-impl ElectionRule {
-    pub(super) fn of(topic: &Topic, default_durability: Durability) -> ElectionRule {
-        ElectionRule {
+impl ElectionSettings {
+    pub(super) fn of(topic: &Topic, default_durability: Durability) -> ElectionSettings {
+        ElectionSettings {
             min_in_sync: topic.min_in_sync(),
             durability: match topic.config.kafka.requires_fsync() {
                 true => Durability::Fsync,
@@ -161,9 +165,9 @@ impl Partition {
 
     /// Moves a replica that may have lost committed records from the ISR or the eligible set to
     /// `last_known`, unless it is the only replica.
-    fn leave_out(&mut self, broker: BrokerId) {
-        let had_all = self.isr.contains(&broker) || self.eligible.contains(&broker);
-        if had_all && self.replicas.len() > 1 {
+    fn demote_after_loss(&mut self, broker: BrokerId) {
+        let was_complete = self.isr.contains(&broker) || self.eligible.contains(&broker);
+        if was_complete && self.replicas.len() > 1 {
             self.isr.retain(|member| *member != broker);
             self.eligible.retain(|member| *member != broker);
             self.last_known.insert(broker, None);
@@ -175,34 +179,36 @@ impl Partition {
     /// the longest log if all may have lost records.
     ///
     /// A drained or impaired broker leads only if no other can.
-    pub(super) fn elect(&mut self, live: &LiveBrokers, rule: ElectionRule) {
-        self.restart_isr_if_stuck(live, rule);
-        let first = |among: &[BrokerId]| self.best_of(among, live);
-        let has_all = first(&self.isr).or_else(|| first(&self.eligible));
-        let leader = has_all.or_else(|| first(&self.furthest(live, rule.durability)));
+    pub(super) fn elect(&mut self, live: &LiveBrokers, settings: ElectionSettings) {
+        self.restart_isr_if_stuck(live, settings);
+        let best = |candidates: &[BrokerId]| self.best_candidate(candidates, live);
+        let complete_replica = best(&self.isr).or_else(|| best(&self.eligible));
+        let leader =
+            complete_replica.or_else(|| best(&self.longest_logs(live, settings.durability)));
         let may_stay = |leader: &BrokerId| {
-            let gives_way = has_all.is_some_and(|id| live.rank(id) < live.rank(*leader));
-            live.has(*leader) && self.isr.contains(leader) && !gives_way
+            let is_outranked =
+                complete_replica.is_some_and(|id| live.rank(id) < live.rank(*leader));
+            live.contains(*leader) && self.isr.contains(leader) && !is_outranked
         };
-        let kept = self.leader.filter(may_stay);
+        let retained_leader = self.leader.filter(may_stay);
         if let Some(leader) = leader {
             let mut members = self.isr.clone();
-            members.retain(|member| live.has(*member));
+            members.retain(|member| live.contains(*member));
             if members.is_empty() {
                 members.push(leader);
             }
-            self.set_in_sync(members, rule.min_in_sync);
+            self.set_in_sync(members, settings.min_in_sync);
         }
-        let leader = kept.or(leader);
-        if self.lead_by(leader)
+        let leader = retained_leader.or(leader);
+        if self.set_leader(leader)
             && let Some(leader) = leader
         {
             live.add_leadership(leader);
-            if has_all.is_none() {
+            if complete_replica.is_none() {
                 self.loss_epoch = self.leader_epoch;
             }
         }
-        self.drop_impaired(live, rule.min_in_sync);
+        self.drop_impaired(live, settings.min_in_sync);
         if let Some(leader) = leader {
             self.last_known.remove(&leader);
             // Logs may be truncated or extended from now on, so the reported ends are stale.
@@ -212,69 +218,81 @@ impl Partition {
 
     /// Returns the best-ranked live candidate. Ties go to the preferred replica, then to the one
     /// with the fewest leaderships, then to the first.
-    pub(super) fn best_of(&self, candidates: &[BrokerId], live: &LiveBrokers) -> Option<BrokerId> {
+    pub(super) fn best_candidate(
+        &self,
+        candidates: &[BrokerId],
+        live: &LiveBrokers,
+    ) -> Option<BrokerId> {
         let replicas = self.replicas.iter().copied().enumerate();
-        let able = replicas.filter(|(_, id)| live.has(*id) && candidates.contains(id));
-        let best = able.min_by_key(|(at, id)| (live.rank(*id), *at > 0, live.leaderships(*id)));
+        let live_candidates =
+            replicas.filter(|(_, id)| live.contains(*id) && candidates.contains(id));
+        let best = live_candidates
+            .min_by_key(|(position, id)| (live.rank(*id), *position > 0, live.leaderships(*id)));
         best.map(|(_, id)| id)
     }
 
     /// Sets the leader. Returns whether it changed, in which case the leader epoch is bumped.
-    fn lead_by(&mut self, leader: Option<BrokerId>) -> bool {
-        let is_other = leader != self.leader;
+    fn set_leader(&mut self, leader: Option<BrokerId>) -> bool {
+        let changed = leader != self.leader;
         self.leader = leader;
         // An offline replica leads only as a last resort, after which no better copy exists.
         self.offline.retain(|id| Some(*id) != leader);
-        self.leader_epoch.0 += u32::from(is_other);
-        is_other
+        self.leader_epoch.0 += u32::from(changed);
+        changed
     }
 
     /// Makes the broker the leader and sole ISR member, discarding records that only others have.
-    pub(super) fn lead_alone(&mut self, broker: BrokerId) {
+    pub(super) fn elect_unclean(&mut self, broker: BrokerId) {
         self.isr = vec![broker];
         self.eligible.clear();
         self.last_known.clear();
-        self.lead_by(Some(broker));
+        self.set_leader(Some(broker));
         self.loss_epoch = self.leader_epoch;
     }
 
     /// Returns the first replica, if it is in sync and may lead.
     pub(super) fn preferred_leader(&self, live: &LiveBrokers) -> Option<BrokerId> {
         let preferred = self.replicas.first().copied();
-        preferred.filter(|id| live.has_full(*id) && self.isr.contains(id))
+        preferred.filter(|id| live.is_fully_available(*id) && self.isr.contains(id))
     }
 
     /// Transfers leadership to the preferred replica, if it qualifies.
-    pub(super) fn lead_by_preferred(&mut self, live: &LiveBrokers) {
+    pub(super) fn elect_preferred(&mut self, live: &LiveBrokers) {
         let preferred = self.preferred_leader(live);
         if preferred.is_some() {
-            self.lead_by(preferred);
+            self.set_leader(preferred);
         }
     }
 
     /// Transfers leadership to another in-sync replica, if there is one.
-    pub(super) fn lead_by_another(&mut self, live: &LiveBrokers) {
+    pub(super) fn elect_other(&mut self, live: &LiveBrokers) {
         let others = self.isr.iter().copied();
-        let able = others.filter(|id| Some(*id) != self.leader && live.has(*id));
-        if let Some(other) = able.min_by_key(|id| live.rank(*id)) {
-            self.lead_by(Some(other));
+        let candidates = others.filter(|id| Some(*id) != self.leader && live.contains(*id));
+        if let Some(other) = candidates.min_by_key(|id| live.rank(*id)) {
+            self.set_leader(Some(other));
         }
     }
 
     /// Returns the replicas with the longest logs, if none is known to have all committed records.
     /// With durability `fsync` that state means a disk fault, and an operator must decide.
-    fn furthest(&self, live: &LiveBrokers, durability: Durability) -> Vec<BrokerId> {
-        let has_all = !self.isr.is_empty() || !self.eligible.is_empty();
+    fn longest_logs(&self, live: &LiveBrokers, durability: Durability) -> Vec<BrokerId> {
+        let any_complete = !self.isr.is_empty() || !self.eligible.is_empty();
         // A live replica may have kept more, even though it was not in sync.
-        let present = self.replicas.iter().filter(|broker| live.has(**broker));
-        let awaited = present.chain(self.last_known.keys());
-        let has_told = |broker| matches!(self.last_known.get(broker), Some(Some(_)));
-        if has_all || !awaited.into_iter().all(has_told) || durability != Durability::Replicated {
+        let live_replicas = self
+            .replicas
+            .iter()
+            .filter(|broker| live.contains(**broker));
+        let awaited = live_replicas.chain(self.last_known.keys());
+        let has_reported = |broker| matches!(self.last_known.get(broker), Some(Some(_)));
+        if any_complete
+            || !awaited.into_iter().all(has_reported)
+            || durability != Durability::Replicated
+        {
             return Vec::new();
         }
-        let furthest = self.last_known.values().max();
+        let longest_end = self.last_known.values().max();
         let ends = self.last_known.iter();
-        let at_furthest = ends.filter(|(_, end)| Some(*end) == furthest);
+        let at_furthest = ends.filter(|(_, end)| Some(*end) == longest_end);
         at_furthest.map(|(broker, _)| *broker).collect()
     }
 

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use headwater_record::Compression;
 
 use super::Image;
-use super::placement::holders;
+use super::placement::replica_brokers;
 use crate::ids::TopicId;
 use crate::limits::{GROUPS_TOPIC_PARTITIONS, GROUPS_TOPIC_SEGMENT_BYTES};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::{CreateGroupsTopic, REPLICAS_LEVEL};
+use crate::metadata::entities::Topic;
 use crate::metadata::kafka_config::KafkaValues;
-use crate::metadata::parts::Topic;
-use crate::metadata::refused::Refused;
+use crate::metadata::rejected::Rejected;
 use crate::metadata::topic_config::{CleanupPolicy, Durability, Retention, TopicConfig};
 use crate::names::TopicName;
 
@@ -26,24 +26,24 @@ impl Image {
     pub(super) fn create_groups_topic(
         &mut self,
         create: &CreateGroupsTopic,
-    ) -> Result<Applied, Refused> {
+    ) -> Result<Applied, Rejected> {
         if self.groups_topic.is_some() {
-            return Ok(Applied::Nothing);
+            return Ok(Applied::NoChange);
         }
         self.check_new_id(create.id)?;
         let replication_factor = self.replication_factor(None)?;
         let partitions = self.place(0, GROUPS_TOPIC_PARTITIONS, replication_factor)?;
-        self.count_replicas(holders(&partitions), usize::saturating_add);
+        self.adjust_replica_counts(replica_brokers(&partitions), usize::saturating_add);
         self.groups_topic = Some(Arc::new(Topic {
             id: create.id,
-            name: TopicName::of_groups(),
+            name: TopicName::groups_topic(),
             config: config(match self.feature_level >= REPLICAS_LEVEL {
                 true => None,
                 // Tolerate one missing replica, if there is more than one.
                 false => Some(replication_factor.saturating_sub(1).max(1)),
             }),
             replication_factor,
-            two_in_sync: self.wants_two_in_sync(replication_factor),
+            default_min_in_sync_is_two: self.default_min_in_sync_is_two(replication_factor),
             partitions,
             create_time_ms: create.create_time_ms,
             revision: self.next_revision(),
@@ -64,7 +64,7 @@ impl Image {
             return;
         }
         if let Ok(plan) = self.plan_replicas(&topic.partitions, replication_factor) {
-            self.put_replicas(topic.id, replication_factor, plan);
+            self.apply_replica_plan(topic.id, replication_factor, plan);
             let revision = self.next_revision();
             if let Some(topic) = self.groups_topic.as_mut().map(Arc::make_mut) {
                 topic.revision = revision;

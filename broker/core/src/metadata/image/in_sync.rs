@@ -5,77 +5,86 @@ use std::sync::Arc;
 use headwater_log::PartitionKey;
 
 use super::Image;
-use super::elections::ElectionRule;
+use super::elections::ElectionSettings;
 use super::live::LiveBrokers;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::IN_SYNC_CHANGES_PER_COMMAND_MAX;
-use crate::metadata::in_sync::{ChangeInSync, InSyncChange, InSyncRefused, JudgedInSync};
-use crate::metadata::parts::Partition;
-use crate::metadata::refused::Refused;
+use crate::metadata::entities::Partition;
+use crate::metadata::in_sync::{ChangeInSync, InSyncChange, InSyncRejected, InSyncResults};
+use crate::metadata::rejected::Rejected;
 use crate::metadata::topic_config::Durability;
 
 impl Image {
     pub(super) fn change_in_sync(
         &mut self,
         change: &ChangeInSync,
-    ) -> Result<JudgedInSync, Refused> {
+    ) -> Result<InSyncResults, Rejected> {
         if change.changes.len() > IN_SYNC_CHANGES_PER_COMMAND_MAX {
-            return Err(Refused::LimitExceeded {
+            return Err(Rejected::LimitExceeded {
                 what: "ISR changes in one command",
                 limit: IN_SYNC_CHANGES_PER_COMMAND_MAX as u64,
                 remedy: "send several commands",
             });
         }
         let (live, durability) = (self.live_brokers(), self.default_durability());
-        let (mut changed, mut refused) = (Vec::new(), Vec::new());
-        for one in &change.changes {
-            match self.judge_in_sync(change.broker, one) {
+        let (mut changed, mut rejected) = (Vec::new(), Vec::new());
+        for item in &change.changes {
+            match self.validate_isr_change(change.broker, item) {
                 Ok(()) => {
-                    self.put_in_sync(change.broker, one, &live, durability);
-                    changed.push(one.partition);
+                    self.apply_isr_change(change.broker, item, &live, durability);
+                    changed.push(item.partition);
                 }
-                Err(why) => refused.push((one.partition, why)),
+                Err(reason) => rejected.push((item.partition, reason)),
             }
         }
-        let has_moved = |key: &PartitionKey| self.partition(*key).is_some_and(Partition::has_moved);
+        let has_moved = |key: &PartitionKey| {
+            self.partition(*key)
+                .is_some_and(Partition::is_move_caught_up)
+        };
         if changed.iter().any(has_moved) {
-            self.go_on_moving();
+            self.advance_moves();
         }
-        Ok(JudgedInSync { changed, refused })
+        Ok(InSyncResults { changed, rejected })
     }
 
-    fn judge_in_sync(&self, leader: BrokerId, change: &InSyncChange) -> Result<(), InSyncRefused> {
+    fn validate_isr_change(
+        &self,
+        leader: BrokerId,
+        change: &InSyncChange,
+    ) -> Result<(), InSyncRejected> {
         let Some(partition) = self.partition(change.partition) else {
-            return Err(InSyncRefused::TopicGone);
+            return Err(InSyncRejected::TopicDeleted);
         };
         if partition.leader != Some(leader) {
-            return Err(InSyncRefused::NotLeader);
+            return Err(InSyncRejected::NotLeader);
         }
         if partition.leader_epoch != change.leader_epoch {
             let current = partition.leader_epoch;
-            return Err(InSyncRefused::StaleLeaderEpoch { current });
+            return Err(InSyncRejected::StaleLeaderEpoch { current });
         }
         if partition.epoch != change.partition_epoch {
             let current = partition.epoch;
-            return Err(InSyncRefused::StalePartitionEpoch { current });
+            return Err(InSyncRejected::StalePartitionEpoch { current });
         }
-        for member in change.in_sync.iter().chain(&change.resigns_for) {
+        for member in change.in_sync.iter().chain(&change.resign_in_favor_of) {
             let broker = member.broker;
             if !partition.replicas.contains(&broker) {
-                return Err(InSyncRefused::NotReplica { broker });
+                return Err(InSyncRejected::NotReplica { broker });
             }
-            let known = self.brokers.get(&broker);
-            if known.is_none_or(|known| known.fenced || known.epoch != member.epoch) {
-                return Err(InSyncRefused::NotLive { broker });
+            let registered = self.brokers.get(&broker);
+            if registered
+                .is_none_or(|registered| registered.fenced || registered.epoch != member.epoch)
+            {
+                return Err(InSyncRejected::NotLive { broker });
             }
             if partition.offline.contains(&broker) {
-                return Err(InSyncRefused::Offline { broker });
+                return Err(InSyncRejected::Offline { broker });
             }
         }
         Ok(())
     }
 
-    fn put_in_sync(
+    fn apply_isr_change(
         &mut self,
         leader: BrokerId,
         change: &InSyncChange,
@@ -91,21 +100,21 @@ impl Image {
         members.push(leader);
         members.sort();
         members.dedup();
-        let rule = ElectionRule::of(topic, durability);
+        let settings = ElectionSettings::of(topic, durability);
         let partition = topic.partitions.get_mut(index as usize);
         let partition = partition.expect("the change was validated");
-        match change.resigns_for {
+        match change.resign_in_favor_of {
             Some(follower) => partition.resign(leader, follower.broker),
             None => {
-                partition.set_in_sync(members, rule.min_in_sync);
+                partition.set_in_sync(members, settings.min_in_sync);
                 partition.last_known.clear();
             }
         }
         // A drained leader yields to the first replica that can take over.
-        partition.elect(live, rule);
+        partition.elect(live, settings);
         // Bump even if the ISR is unchanged: the leader waits for the new epoch as its response.
         partition.epoch += 1;
-        topic.note_growth();
+        topic.update_default_min_in_sync();
     }
 }
 

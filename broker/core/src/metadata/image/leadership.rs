@@ -3,30 +3,30 @@
 use std::sync::Arc;
 
 use super::Image;
-use super::elections::ElectionRule;
+use super::elections::ElectionSettings;
 use super::live::{LiveBrokers, Rank};
 use crate::ids::{BrokerId, Peer};
 use crate::metadata::applied::Applied;
+use crate::metadata::entities::Partition;
 use crate::metadata::impairment::Impairment;
-use crate::metadata::parts::Partition;
-use crate::metadata::refused::Refused;
+use crate::metadata::rejected::Rejected;
 
 impl Image {
     pub(super) fn set_impairment(
         &mut self,
         broker: Peer,
         impairment: Option<Impairment>,
-    ) -> Result<Applied, Refused> {
+    ) -> Result<Applied, Rejected> {
         // Rejects a report from an earlier registration.
         self.is_fenced(broker)?;
-        let known = self.brokers.get_mut(&broker.broker);
-        let Some(known) = known.filter(|known| known.impairment != impairment) else {
-            return Ok(Applied::Nothing);
+        let existing = self.brokers.get_mut(&broker.broker);
+        let Some(existing) = existing.filter(|existing| existing.impairment != impairment) else {
+            return Ok(Applied::NoChange);
         };
-        known.impairment = impairment;
+        existing.impairment = impairment;
         let live = self.live_brokers_with_load();
-        self.change_partitions_of(broker.broker, |partition, rule| {
-            partition.elect(&live, rule);
+        self.change_partitions_of(broker.broker, |partition, settings| {
+            partition.elect(&live, settings);
             // Invalidates pending ISR changes: leaders stop tracking an impaired follower, so none
             // may add it.
             partition.epoch += 1;
@@ -39,23 +39,24 @@ impl Image {
         let live = self.live_brokers();
         self.all_topics().any(|topic| {
             let mut partitions = topic.partitions.iter();
-            partitions.any(|it| it.returns_to(broker, &live, topic.min_in_sync()))
+            partitions.any(|it| it.should_return_to(broker, &live, topic.min_in_sync()))
         })
     }
 
-    pub(super) fn reclaim_leadership(&mut self, broker: Peer) -> Result<Applied, Refused> {
+    pub(super) fn reclaim_leadership(&mut self, broker: Peer) -> Result<Applied, Rejected> {
         self.is_fenced(broker)?;
         let live = self.live_brokers();
-        let mut applied = Applied::Nothing;
+        let mut applied = Applied::NoChange;
         for topic in self.all_topics_mut() {
             let min_in_sync = topic.min_in_sync();
-            let returns = |it: &Partition| it.returns_to(broker.broker, &live, min_in_sync);
-            if !topic.partitions.iter().any(returns) {
+            let should_return =
+                |it: &Partition| it.should_return_to(broker.broker, &live, min_in_sync);
+            if !topic.partitions.iter().any(should_return) {
                 continue;
             }
             let partitions = Arc::make_mut(topic).partitions.iter_mut();
-            for partition in partitions.filter(|partition| returns(partition)) {
-                partition.change(|partition| partition.lead_by_preferred(&live));
+            for partition in partitions.filter(|partition| should_return(partition)) {
+                partition.change(|partition| partition.elect_preferred(&live));
             }
             applied = Applied::LeadershipReclaimed;
         }
@@ -67,20 +68,20 @@ impl Partition {
     /// Whether leadership should return to `broker`. It does not move below the minimum ISR, where
     /// a new leader could not serve reads, or while a replica catches up, which must not happen
     /// under a damaged preferred replica.
-    pub(super) fn returns_to(
+    pub(super) fn should_return_to(
         &self,
         broker: BrokerId,
         live: &LiveBrokers,
         min_in_sync: u32,
     ) -> bool {
-        let catches_up = |id: &BrokerId| {
+        let is_catching_up = |id: &BrokerId| {
             live.rank(*id) < Rank::Impaired && !self.isr.contains(id) && !self.offline.contains(id)
         };
         self.leader != Some(broker)
             && self.preferred_leader(live) == Some(broker)
             && self.moving_to.is_empty()
             && self.isr.len() >= min_in_sync as usize
-            && !self.replicas.iter().any(catches_up)
+            && !self.replicas.iter().any(is_catching_up)
     }
 
     /// Removes impaired followers from the ISR, down to its minimum size.
@@ -88,28 +89,28 @@ impl Partition {
         let Some(leader) = self.leader else {
             return;
         };
-        let mut spare = self.isr.len().saturating_sub(min_in_sync as usize);
+        let mut removable = self.isr.len().saturating_sub(min_in_sync as usize);
         self.isr.retain(|id| {
-            let leaves = spare > 0 && *id != leader && live.rank(*id) == Rank::Impaired;
-            spare -= usize::from(leaves);
-            !leaves
+            let is_removed = removable > 0 && *id != leader && live.rank(*id) == Rank::Impaired;
+            removable -= usize::from(is_removed);
+            !is_removed
         });
     }
 
     /// No follower can catch up with a leader that cannot replicate. A healthy eligible replica
     /// then restarts the ISR: it has all committed records, because nothing is committed below the
     /// minimum size.
-    pub(super) fn restart_isr_if_stuck(&mut self, live: &LiveBrokers, rule: ElectionRule) {
+    pub(super) fn restart_isr_if_stuck(&mut self, live: &LiveBrokers, settings: ElectionSettings) {
         let is_stuck = |id: &BrokerId| live.impairment(*id) == Some(Impairment::Replication);
         if self.isr.is_empty()
-            || self.isr.len() >= rule.min_in_sync as usize
+            || self.isr.len() >= settings.min_in_sync as usize
             || !self.isr.iter().all(is_stuck)
         {
             return;
         }
-        let successor = self.best_of(&self.eligible, live);
+        let successor = self.best_candidate(&self.eligible, live);
         if let Some(successor) = successor.filter(|id| live.rank(*id) < Rank::Impaired) {
-            self.set_in_sync(vec![successor], rule.min_in_sync);
+            self.set_in_sync(vec![successor], settings.min_in_sync);
         }
     }
 }

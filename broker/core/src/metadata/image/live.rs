@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use super::Image;
 use crate::ids::BrokerId;
 use crate::metadata::command::SAFETY_LEVEL;
+use crate::metadata::entities::{AdminState, Broker};
 use crate::metadata::impairment::Impairment;
-use crate::metadata::parts::{Broker, Duty};
 
 /// The unfenced brokers, for the elections of one command.
 pub(super) struct LiveBrokers(BTreeMap<BrokerId, LiveBroker>);
@@ -22,7 +22,7 @@ struct LiveBroker {
 /// Election priority, best first. A leader yields to any in-sync replica of a better rank.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Rank {
-    Full,
+    Available,
     Recovering,
     Drained,
     Impaired,
@@ -34,9 +34,11 @@ impl Image {
         let stopping = self.disruption_token.map(|token| token.broker);
         let rank = |broker: &Broker| match broker.impairment {
             _ if broker.is_impaired() => Rank::Impaired,
-            _ if broker.duty != Duty::Full || stopping == Some(broker.id) => Rank::Drained,
+            _ if broker.admin_state != AdminState::Active || stopping == Some(broker.id) => {
+                Rank::Drained
+            }
             Some(_) => Rank::Recovering,
-            None => Rank::Full,
+            None => Rank::Available,
         };
         let entry = |broker: &Broker| {
             let live = LiveBroker {
@@ -68,13 +70,13 @@ impl Image {
 }
 
 impl LiveBrokers {
-    pub(super) fn has(&self, broker: BrokerId) -> bool {
+    pub(super) fn contains(&self, broker: BrokerId) -> bool {
         self.0.contains_key(&broker)
     }
 
     /// Whether the broker is live and neither drained, impaired nor recovering.
-    pub(super) fn has_full(&self, broker: BrokerId) -> bool {
-        self.rank(broker) == Rank::Full
+    pub(super) fn is_fully_available(&self, broker: BrokerId) -> bool {
+        self.rank(broker) == Rank::Available
     }
 
     pub(super) fn rank(&self, broker: BrokerId) -> Rank {

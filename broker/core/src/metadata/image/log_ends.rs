@@ -5,13 +5,13 @@ use std::sync::Arc;
 use headwater_log::PartitionKey;
 
 use super::Image;
-use super::elections::ElectionRule;
+use super::elections::ElectionSettings;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::LOG_ENDS_PER_COMMAND_MAX;
 use crate::metadata::applied::Applied;
-use crate::metadata::log_ends::TellLogEnds;
-use crate::metadata::parts::Partition;
-use crate::metadata::refused::Refused;
+use crate::metadata::entities::Partition;
+use crate::metadata::log_ends::ReportLogEnds;
+use crate::metadata::rejected::Rejected;
 
 impl Image {
     /// Returns the partitions that wait for this broker's log end.
@@ -21,35 +21,35 @@ impl Image {
         awaited.map(|(key, _)| key)
     }
 
-    pub(super) fn take_log_ends(&mut self, told: &TellLogEnds) -> Result<Applied, Refused> {
-        if told.ends.len() > LOG_ENDS_PER_COMMAND_MAX {
-            return Err(Refused::LimitExceeded {
+    pub(super) fn report_log_ends(&mut self, report: &ReportLogEnds) -> Result<Applied, Rejected> {
+        if report.ends.len() > LOG_ENDS_PER_COMMAND_MAX {
+            return Err(Rejected::LimitExceeded {
                 what: "log ends in one command",
                 limit: LOG_ENDS_PER_COMMAND_MAX as u64,
                 remedy: "send several commands",
             });
         }
         // Rejects a report from an earlier registration.
-        self.is_fenced(told.broker)?;
-        let broker = told.broker.broker;
+        self.is_fenced(report.broker)?;
+        let broker = report.broker.broker;
         let (live, durability) = (self.live_brokers(), self.default_durability());
-        let mut applied = Applied::Nothing;
-        for &(key, end) in &told.ends {
-            let known = self.partition(key);
-            if !known.is_some_and(|partition| partition.awaits_end_of(broker)) {
+        let mut applied = Applied::NoChange;
+        for &(key, end) in &report.ends {
+            let existing = self.partition(key);
+            if !existing.is_some_and(|partition| partition.awaits_end_of(broker)) {
                 continue;
             }
             let topic = self.topic_mut(TopicId(key.topic));
             let topic = Arc::make_mut(topic.expect("the partition exists"));
-            let rule = ElectionRule::of(topic, durability);
+            let settings = ElectionSettings::of(topic, durability);
             let partition = topic.partitions.get_mut(key.index as usize);
             partition
                 .expect("the partition exists")
                 .change(|partition| {
                     partition.last_known.insert(broker, Some(end));
-                    partition.elect(&live, rule);
+                    partition.elect(&live, settings);
                 });
-            applied = Applied::LogEndsKnown;
+            applied = Applied::LogEndsReported;
         }
         Ok(applied)
     }
@@ -57,10 +57,10 @@ impl Image {
 
 impl Partition {
     fn awaits_end_of(&self, broker: BrokerId) -> bool {
-        let is_asked = match self.last_known.get(&broker) {
-            Some(told) => told.is_none(),
+        let is_awaited = match self.last_known.get(&broker) {
+            Some(end) => end.is_none(),
             None => self.isr.is_empty() && self.replicas.contains(&broker),
         };
-        self.leader.is_none() && is_asked
+        self.leader.is_none() && is_awaited
     }
 }

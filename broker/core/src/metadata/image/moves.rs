@@ -7,63 +7,63 @@ use headwater_log::PartitionKey;
 
 use super::Image;
 use super::brokers::invalid;
-use super::elections::ElectionRule;
+use super::elections::ElectionSettings;
 use super::live::LiveBrokers;
 use super::placement::too_many_partitions;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, MOVES_PER_COMMAND_MAX, REPLICAS_CATCHING_UP_MAX};
 use crate::metadata::applied::Applied;
 use crate::metadata::command::{KAFKA_LEVEL, SAFETY_LEVEL};
+use crate::metadata::entities::{Broker, Partition};
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
-use crate::metadata::parts::{Broker, Partition};
-use crate::metadata::refused::Refused;
+use crate::metadata::rejected::Rejected;
 
 impl Image {
-    pub(super) fn move_replicas(&mut self, moves: &MoveReplicas) -> Result<Applied, Refused> {
+    pub(super) fn move_replicas(&mut self, moves: &MoveReplicas) -> Result<Applied, Rejected> {
         check_command_size(moves.moves.len())?;
         self.check_moves(&moves.moves)?;
         let before = self.clone();
         let (live, level) = (self.live_brokers(), self.feature_level);
-        for one in &moves.moves {
-            let Some(partition) = self.partition_mut(one.partition) else {
+        for item in &moves.moves {
+            let Some(partition) = self.partition_mut(item.partition) else {
                 continue;
             };
-            match one.replicas.is_empty() {
-                true => partition.stop_moving(),
-                false => partition.set_target(one.replicas.clone(), level),
+            match item.replicas.is_empty() {
+                true => partition.cancel_move(),
+                false => partition.set_target(item.replicas.clone(), level),
             }
-            if partition.moving_to == partition.replicas && partition.is_led_as_preferred(&live) {
+            if partition.moving_to == partition.replicas && partition.has_preferred_leader(&live) {
                 partition.set_target(Vec::new(), level);
             }
         }
-        self.follow_brokers();
-        self.go_on_moving();
+        self.update_groups_replication_factor();
+        self.advance_moves();
         Ok(match *self == before {
-            true => Applied::Nothing,
-            false => Applied::ReplicasMove,
+            true => Applied::NoChange,
+            false => Applied::ReplicasReassigned,
         })
     }
 
-    fn check_moves(&self, moves: &[ReplicaMove]) -> Result<(), Refused> {
+    fn check_moves(&self, moves: &[ReplicaMove]) -> Result<(), Rejected> {
         let mut added: BTreeMap<BrokerId, usize> = BTreeMap::new();
         for ReplicaMove {
             partition,
             replicas,
-        } in moves.iter().filter(|one| !one.replicas.is_empty())
+        } in moves.iter().filter(|item| !item.replicas.is_empty())
         {
             let topic = self.topic_by_id(TopicId(partition.topic));
-            let present = topic.and_then(|topic| topic.partitions.get(partition.index as usize));
-            let (Some(topic), Some(present)) = (topic, present) else {
+            let current = topic.and_then(|topic| topic.partitions.get(partition.index as usize));
+            let (Some(topic), Some(current)) = (topic, current) else {
                 continue;
             };
             // A restored topic has fewer replicas than its replication factor.
-            let wanted = present.final_replicas().len();
-            let follows_brokers = self.groups_topic() == Some(topic.id)
+            let wanted = current.final_replicas().len();
+            let tracks_broker_count = self.groups_topic() == Some(topic.id)
                 && replicas.len() == self.replication_factor(None)? as usize;
-            let given = || format!("{replicas:?}", replicas = numbers(replicas));
+            let given = || format!("{replicas:?}", replicas = raw_ids(replicas));
             let distinct: BTreeSet<&BrokerId> = replicas.iter().collect();
-            let is_as_many = replicas.len() == wanted || follows_brokers;
-            if distinct.len() != replicas.len() || !is_as_many {
+            let count_matches = replicas.len() == wanted || tracks_broker_count;
+            if distinct.len() != replicas.len() || !count_matches {
                 let allowed = format!(
                     "name {wanted} different brokers, one for each replica of {}",
                     topic.name
@@ -72,9 +72,9 @@ impl Image {
             }
             for new in distinct
                 .into_iter()
-                .filter(|id| !present.replicas.contains(id))
+                .filter(|id| !current.replicas.contains(id))
             {
-                if !self.broker(*new).is_some_and(Broker::takes_replicas) {
+                if !self.broker(*new).is_some_and(Broker::accepts_replicas) {
                     let allowed = format!(
                         "broker {new} is down, drained or impaired and accepts no new replicas"
                     );
@@ -82,8 +82,8 @@ impl Image {
                 }
                 let added = added.entry(*new).or_default();
                 *added += 1;
-                let held = self.brokers.get(new).map_or(0, |broker| broker.replicas);
-                if held + *added > BROKER_PARTITIONS_MAX {
+                let replica_count = self.brokers.get(new).map_or(0, |broker| broker.replicas);
+                if replica_count + *added > BROKER_PARTITIONS_MAX {
                     return Err(too_many_partitions());
                 }
             }
@@ -93,16 +93,16 @@ impl Image {
 
     /// Updates the groups topic's replication factor, which tracks the number of brokers up to a
     /// limit.
-    fn follow_brokers(&mut self) {
+    fn update_groups_replication_factor(&mut self) {
         if let Some(topic) = self.groups_topic.as_mut().map(Arc::make_mut) {
             topic.replication_factor = topic.replicas() as u32;
-            topic.two_in_sync &= topic.replication_factor > 2;
+            topic.default_min_in_sync_is_two &= topic.replication_factor > 2;
         }
     }
 
     /// Starts queued reassignments while no broker has too many replicas catching up, and completes
     /// those whose target replicas are all in sync.
-    pub(super) fn go_on_moving(&mut self) {
+    pub(super) fn advance_moves(&mut self) {
         let (live, durability) = (self.live_brokers(), self.default_durability());
         let mut catching_up: BTreeMap<BrokerId, usize> = BTreeMap::new();
         let moving = self.all_topics().flat_map(|topic| &topic.partitions);
@@ -110,22 +110,28 @@ impl Image {
             *catching_up.entry(id).or_default() += 1;
         }
         let raises_epoch = self.feature_level >= SAFETY_LEVEL;
-        let (mut came, mut left) = (Vec::new(), Vec::new());
+        let (mut added, mut removed) = (Vec::new(), Vec::new());
         for topic in self.all_topics_mut() {
-            let goes_on = |partition: &Partition| partition.has_new() || partition.has_moved();
-            if !topic.partitions.iter().any(goes_on) {
+            let can_advance = |partition: &Partition| {
+                partition.has_new_replicas() || partition.is_move_caught_up()
+            };
+            if !topic.partitions.iter().any(can_advance) {
                 continue;
             }
             let topic = Arc::make_mut(topic);
-            let rule = ElectionRule::of(topic, durability);
-            for partition in topic.partitions.iter_mut().filter(|one| goes_on(one)) {
+            let settings = ElectionSettings::of(topic, durability);
+            for partition in topic
+                .partitions
+                .iter_mut()
+                .filter(|partition| can_advance(partition))
+            {
                 let new: Vec<BrokerId> = partition.new_replicas().collect();
-                let room = |id| {
+                let has_capacity = |id| {
                     catching_up
                         .get(id)
                         .is_none_or(|n| *n < REPLICAS_CATCHING_UP_MAX)
                 };
-                if !new.iter().all(room) {
+                if !new.iter().all(has_capacity) {
                     continue;
                 }
                 for id in &new {
@@ -135,24 +141,24 @@ impl Image {
                     partition.replicas.extend(&new);
                     // The leader must forget the progress of an earlier replica on the same broker.
                     partition.leader_epoch.0 += u32::from(raises_epoch && !new.is_empty());
-                    left.extend(partition.end_move(&live, rule));
+                    removed.extend(partition.complete_move(&live, settings));
                 });
-                came.extend(new);
+                added.extend(new);
             }
         }
-        self.count_replicas(came, usize::saturating_add);
-        self.count_replicas(left, usize::saturating_sub);
+        self.adjust_replica_counts(added, usize::saturating_add);
+        self.adjust_replica_counts(removed, usize::saturating_sub);
     }
 
-    pub(super) fn lead_with_loss(
+    pub(super) fn elect_unclean_leader(
         &mut self,
         key: PartitionKey,
         broker: BrokerId,
-    ) -> Result<Applied, Refused> {
+    ) -> Result<Applied, Rejected> {
         let (live, id) = (self.live_brokers(), TopicId(key.topic));
-        let topic = self.topic_by_id(id).ok_or(Refused::TopicNotFound { id })?;
+        let topic = self.topic_by_id(id).ok_or(Rejected::TopicNotFound { id })?;
         let given = format!("{}/{}", topic.name, key.index);
-        let may_confirm = self.feature_level >= SAFETY_LEVEL;
+        let allows_current_leader = self.feature_level >= SAFETY_LEVEL;
         let Some(partition) = self.partition_mut(key) else {
             return Err(invalid(
                 "partition",
@@ -160,7 +166,7 @@ impl Image {
                 "the topic has fewer partitions",
             ));
         };
-        if may_confirm && partition.leader == Some(broker) {
+        if allows_current_leader && partition.leader == Some(broker) {
             partition.change(|partition| {
                 partition.leader_epoch.0 += 1;
                 // Drop the eligible replicas first: a live follower may hold more than the leader.
@@ -168,24 +174,24 @@ impl Image {
                     partition.loss_epoch = partition.leader_epoch;
                 }
             });
-            return Ok(Applied::LeadsWithLoss);
+            return Ok(Applied::UncleanLeaderElected);
         }
         if let Some(leader) = partition.leader {
             let allowed = format!("broker {leader} already leads the partition");
             return Err(invalid("partition", &given, &allowed));
         }
         let is_new = partition.new_replicas().any(|id| id == broker);
-        if !live.has(broker) || !(is_new || partition.replicas.contains(&broker)) {
+        if !live.contains(broker) || !(is_new || partition.replicas.contains(&broker)) {
             let allowed = format!("name a live broker that holds a replica of {given}");
             return Err(invalid("broker", &broker.to_string(), &allowed));
         }
         partition.change(|partition| {
             partition.replicas.extend(is_new.then_some(broker));
-            partition.lead_alone(broker);
+            partition.elect_unclean(broker);
         });
-        self.count_replicas(is_new.then_some(broker), usize::saturating_add);
-        self.go_on_moving();
-        Ok(Applied::LeadsWithLoss)
+        self.adjust_replica_counts(is_new.then_some(broker), usize::saturating_add);
+        self.advance_moves();
+        Ok(Applied::UncleanLeaderElected)
     }
 }
 
@@ -206,7 +212,7 @@ impl Partition {
         wanted.filter(|id| !self.replicas.contains(id))
     }
 
-    fn has_new(&self) -> bool {
+    fn has_new_replicas(&self) -> bool {
         self.new_replicas().next().is_some()
     }
 
@@ -217,60 +223,61 @@ impl Partition {
     }
 
     /// Whether all target replicas are in sync.
-    pub(super) fn has_moved(&self) -> bool {
+    pub(super) fn is_move_caught_up(&self) -> bool {
         !self.moving_to.is_empty() && self.moving_to.iter().all(|id| self.isr.contains(id))
     }
 
-    pub(super) fn is_led_as_preferred(&self, live: &LiveBrokers) -> bool {
+    pub(super) fn has_preferred_leader(&self, live: &LiveBrokers) -> bool {
         let preferred = self.preferred_leader(live);
         preferred.is_none() || self.leader == preferred
     }
 
     /// If all target replicas are in sync, removes the others and elects the preferred leader.
     /// Returns the removed replicas.
-    fn end_move(&mut self, live: &LiveBrokers, rule: ElectionRule) -> Vec<BrokerId> {
-        if !self.has_moved() {
+    fn complete_move(&mut self, live: &LiveBrokers, settings: ElectionSettings) -> Vec<BrokerId> {
+        if !self.is_move_caught_up() {
             return Vec::new();
         }
-        let mut left = std::mem::replace(&mut self.replicas, std::mem::take(&mut self.moving_to));
+        let mut removed =
+            std::mem::replace(&mut self.replicas, std::mem::take(&mut self.moving_to));
         self.moving_from.clear();
-        left.retain(|id| !self.replicas.contains(id));
-        self.isr.retain(|id| !left.contains(id));
-        self.eligible.retain(|id| !left.contains(id));
-        self.offline.retain(|id| !left.contains(id));
-        self.last_known.retain(|id, _| !left.contains(id));
-        self.lead_by_preferred(live);
-        self.elect(live, rule);
-        left
+        removed.retain(|id| !self.replicas.contains(id));
+        self.isr.retain(|id| !removed.contains(id));
+        self.eligible.retain(|id| !removed.contains(id));
+        self.offline.retain(|id| !removed.contains(id));
+        self.last_known.retain(|id, _| !removed.contains(id));
+        self.elect_preferred(live);
+        self.elect(live, settings);
+        removed
     }
 
     /// Cancels a reassignment but keeps the target's replica count, preferring replicas with all
     /// committed records and then the original ones.
-    pub(super) fn stop_moving(&mut self) {
+    pub(super) fn cancel_move(&mut self) {
         let wanted = self.moving_to.len();
         if wanted == 0 {
             return;
         }
-        let has_all = |id: &BrokerId| self.isr.contains(id) || self.eligible.contains(id);
+        let is_complete = |id: &BrokerId| self.isr.contains(id) || self.eligible.contains(id);
         let mut kept = self.replicas.clone();
-        kept.sort_by_key(|id| !has_all(id));
+        kept.sort_by_key(|id| !is_complete(id));
         kept.truncate(wanted);
         self.moving_to.clone_from(&self.replicas);
         self.moving_to.retain(|id| kept.contains(id));
     }
 }
 
-pub(super) fn check_command_size(partitions: usize) -> Result<(), Refused> {
+pub(super) fn check_command_size(partitions: usize) -> Result<(), Rejected> {
     if partitions <= MOVES_PER_COMMAND_MAX {
         return Ok(());
     }
-    Err(Refused::LimitExceeded {
+    Err(Rejected::LimitExceeded {
         what: "moves in one command",
         limit: MOVES_PER_COMMAND_MAX as u64,
         remedy: "send several commands",
     })
 }
 
-fn numbers(brokers: &[BrokerId]) -> Vec<u32> {
+fn raw_ids(brokers: &[BrokerId]) -> Vec<u32> {
     brokers.iter().map(|broker| broker.0).collect()
 }

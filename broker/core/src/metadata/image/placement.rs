@@ -12,41 +12,45 @@ use super::live::LiveBrokers;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{BROKER_PARTITIONS_MAX, REPLICATION_FACTOR_DEFAULT, REPLICATION_FACTOR_MAX};
 use crate::metadata::command::{REPLICAS_LEVEL, SAFETY_LEVEL};
-use crate::metadata::parts::Partition;
-use crate::metadata::refused::Refused;
+use crate::metadata::entities::Partition;
+use crate::metadata::rejected::Rejected;
 
 impl Image {
     /// Returns the replication factor of a new topic that specifies none.
     pub fn default_replication_factor(&self) -> u32 {
-        (self.staying_brokers().count() as u32).clamp(1, REPLICATION_FACTOR_DEFAULT)
+        (self.remaining_brokers().count() as u32).clamp(1, REPLICATION_FACTOR_DEFAULT)
     }
 
-    pub(super) fn replication_factor(&self, asked: Option<u32>) -> Result<u32, Refused> {
-        let brokers = self.staying_brokers().count();
-        match asked {
+    pub(super) fn replication_factor(&self, requested: Option<u32>) -> Result<u32, Rejected> {
+        let brokers = self.remaining_brokers().count();
+        match requested {
             None => Ok(self.default_replication_factor()),
-            Some(asked) if asked == 0 || asked > REPLICATION_FACTOR_MAX => {
+            Some(requested) if requested == 0 || requested > REPLICATION_FACTOR_MAX => {
                 let allowed = format!("give 1 to {REPLICATION_FACTOR_MAX}");
-                Err(invalid("replication_factor", &asked.to_string(), &allowed))
+                Err(invalid(
+                    "replication_factor",
+                    &requested.to_string(),
+                    &allowed,
+                ))
             }
-            Some(asked) if asked as usize > brokers => {
-                Err(Refused::NotEnoughBrokers { asked, brokers })
+            Some(requested) if requested as usize > brokers => {
+                Err(Rejected::NotEnoughBrokers { requested, brokers })
             }
-            Some(asked) => Ok(asked),
+            Some(requested) => Ok(requested),
         }
     }
 
     /// Whether a new topic's default minimum ISR is two.
-    pub fn wants_two_in_sync(&self, replication_factor: u32) -> bool {
+    pub fn default_min_in_sync_is_two(&self, replication_factor: u32) -> bool {
         self.feature_level >= REPLICAS_LEVEL && replication_factor > 2
     }
 
     /// Returns the brokers that accept new replicas: the live, undrained ones, or all that are not
     /// leaving if those are too few.
-    fn hosts(&self, replication_factor: u32) -> Vec<BrokerId> {
+    fn placement_candidates(&self, replication_factor: u32) -> Vec<BrokerId> {
         let live = self.live_brokers();
-        let all = || self.staying_brokers().map(|broker| broker.id);
-        let hosts: Vec<BrokerId> = all().filter(|id| live.has_full(*id)).collect();
+        let all = || self.remaining_brokers().map(|broker| broker.id);
+        let hosts: Vec<BrokerId> = all().filter(|id| live.is_fully_available(*id)).collect();
         match hosts.len() < replication_factor as usize {
             true => all().collect(),
             false => hosts,
@@ -62,18 +66,19 @@ impl Image {
         first: u32,
         end: u32,
         replication_factor: u32,
-    ) -> Result<Vec<Partition>, Refused> {
+    ) -> Result<Vec<Partition>, Rejected> {
         let live = self.live_brokers();
-        let (brokers, racks) = (self.hosts(replication_factor), self.racks());
+        let (brokers, racks) = (self.placement_candidates(replication_factor), self.racks());
         if brokers.len() < replication_factor as usize {
-            let (asked, brokers) = (replication_factor, brokers.len());
-            return Err(Refused::NotEnoughBrokers { asked, brokers });
+            let (requested, brokers) = (replication_factor, brokers.len());
+            return Err(Rejected::NotEnoughBrokers { requested, brokers });
         }
         let (count, topics) = (brokers.len(), self.topics.len());
-        let varies = self.feature_level >= SAFETY_LEVEL && (replication_factor as usize) < count;
+        let rotates_followers =
+            self.feature_level >= SAFETY_LEVEL && (replication_factor as usize) < count;
         let place = |index: u32| {
             let start = topics + index as usize;
-            let shift = match varies {
+            let shift = match rotates_followers {
                 true => topics / count + index as usize / count,
                 false => 0,
             };
@@ -82,27 +87,27 @@ impl Image {
             let order = order.filter_map(|distance| brokers.get((start + distance) % count));
             let mut replicas: Vec<BrokerId> = Vec::new();
             for _ in 0..replication_factor {
-                let free = order.clone().copied().filter(|id| !replicas.contains(id));
-                replicas.extend(free.min_by_key(|id| racks.crowd(*id, &replicas)));
+                let candidates = order.clone().copied().filter(|id| !replicas.contains(id));
+                replicas.extend(candidates.min_by_key(|id| racks.replicas_in_rack(*id, &replicas)));
             }
             self.new_partition(replicas, &live)
         };
         let placed: Vec<Partition> = (first..end).map(place).collect();
-        self.check_room(&placed)?;
+        self.check_replica_limit(&placed)?;
         Ok(placed)
     }
 
     /// An empty partition whose live replicas are in sync.
     pub(super) fn new_partition(&self, replicas: Vec<BrokerId>, live: &LiveBrokers) -> Partition {
-        let present = replicas.iter().copied().filter(|id| live.has(*id));
-        let mut isr: Vec<BrokerId> = present.collect();
+        let live_replicas = replicas.iter().copied().filter(|id| live.contains(*id));
+        let mut isr: Vec<BrokerId> = live_replicas.collect();
         let leader = isr.iter().copied().min_by_key(|id| live.rank(*id));
         if isr.is_empty() {
             // An empty log trivially has all committed records.
             isr.clone_from(&replicas);
         }
         isr.sort();
-        let min_in_sync = 1 + u32::from(self.wants_two_in_sync(replicas.len() as u32));
+        let min_in_sync = 1 + u32::from(self.default_min_in_sync_is_two(replicas.len() as u32));
         let mut partition = Partition {
             replicas,
             moving_to: Vec::new(),
@@ -121,10 +126,10 @@ impl Image {
         partition
     }
 
-    pub(super) fn check_room(&self, placed: &[Partition]) -> Result<(), Refused> {
+    pub(super) fn check_replica_limit(&self, placed: &[Partition]) -> Result<(), Rejected> {
         for broker in self.brokers.values() {
-            let holds = |partition: &&Partition| partition.replicas.contains(&broker.id);
-            let added = placed.iter().filter(holds).count();
+            let has_replica = |partition: &&Partition| partition.replicas.contains(&broker.id);
+            let added = placed.iter().filter(has_replica).count();
             if broker.replicas + added > BROKER_PARTITIONS_MAX {
                 return Err(too_many_partitions());
             }
@@ -133,7 +138,7 @@ impl Image {
     }
 
     /// Increments or decrements the brokers' replica counts.
-    pub(super) fn count_replicas(
+    pub(super) fn adjust_replica_counts(
         &mut self,
         brokers: impl IntoIterator<Item = BrokerId>,
         change: fn(usize, usize) -> usize,
@@ -152,30 +157,31 @@ impl Image {
         &self,
         partitions: &[Partition],
         replication_factor: u32,
-    ) -> Result<Vec<Vec<BrokerId>>, Refused> {
+    ) -> Result<Vec<Vec<BrokerId>>, Rejected> {
         let wanted = replication_factor as usize;
-        let hosts = self.hosts(replication_factor).into_iter();
-        let held = hosts.filter_map(|id| Some((id, self.brokers.get(&id)?.replicas)));
-        let mut held: BTreeMap<BrokerId, usize> = held.collect();
+        let hosts = self.placement_candidates(replication_factor).into_iter();
+        let replica_counts = hosts.filter_map(|id| Some((id, self.brokers.get(&id)?.replicas)));
+        let mut replica_counts: BTreeMap<BrokerId, usize> = replica_counts.collect();
         let (racks, live) = (self.racks(), self.live_brokers());
-        let is_up = |id: BrokerId| self.feature_level < SAFETY_LEVEL || live.has(id);
+        let is_up = |id: BrokerId| self.feature_level < SAFETY_LEVEL || live.contains(id);
         let mut plan = Vec::with_capacity(partitions.len());
         for partition in partitions {
             let mut replicas = partition.final_replicas().to_vec();
             while replicas.len() > wanted {
-                let place = partition.least_needed(&replicas, is_up);
-                replicas.remove(place);
+                let position = partition.least_needed_position(&replicas, is_up);
+                replicas.remove(position);
             }
             while replicas.len() < wanted {
-                let Some(id) = racks.best_host(&held, &replicas) else {
-                    let (asked, brokers) = (replication_factor, self.staying_brokers().count());
-                    return Err(Refused::NotEnoughBrokers { asked, brokers });
+                let Some(id) = racks.best_host(&replica_counts, &replicas) else {
+                    let (requested, brokers) =
+                        (replication_factor, self.remaining_brokers().count());
+                    return Err(Rejected::NotEnoughBrokers { requested, brokers });
                 };
-                let held = held.entry(id).or_default();
-                if *held >= BROKER_PARTITIONS_MAX {
+                let replica_counts = replica_counts.entry(id).or_default();
+                if *replica_counts >= BROKER_PARTITIONS_MAX {
                     return Err(too_many_partitions());
                 }
-                *held += 1;
+                *replica_counts += 1;
                 replicas.push(id);
             }
             plan.push(replicas);
@@ -184,7 +190,7 @@ impl Image {
     }
 
     /// Starts the reassignments of a plan.
-    pub(super) fn put_replicas(
+    pub(super) fn apply_replica_plan(
         &mut self,
         topic: TopicId,
         replication_factor: u32,
@@ -194,7 +200,7 @@ impl Image {
         let topic = self.topic_mut(topic).expect("the plan is for a topic");
         let topic = Arc::make_mut(topic);
         topic.replication_factor = replication_factor;
-        topic.two_in_sync &= replication_factor > 2;
+        topic.default_min_in_sync_is_two &= replication_factor > 2;
         for (partition, replicas) in topic.partitions.iter_mut().zip(plan) {
             let target = match partition.replicas == replicas {
                 true => Vec::new(),
@@ -202,34 +208,38 @@ impl Image {
             };
             partition.set_target(target, level);
         }
-        self.go_on_moving();
+        self.advance_moves();
     }
 }
 
 impl Partition {
     /// Returns the position of the replica that the partition needs least.
-    fn least_needed(&self, replicas: &[BrokerId], is_up: impl Fn(BrokerId) -> bool) -> usize {
-        let need = |id: &BrokerId| {
+    fn least_needed_position(
+        &self,
+        replicas: &[BrokerId],
+        is_up: impl Fn(BrokerId) -> bool,
+    ) -> usize {
+        let priority = |id: &BrokerId| {
             let leads = self.leader == Some(*id);
             let may_lead = self.eligible.contains(id) || self.last_known.contains_key(id);
             (leads, self.isr.contains(id), may_lead, is_up(*id))
         };
         let last_first = replicas.iter().enumerate().rev();
-        let least = last_first.min_by_key(|(_, id)| need(id));
-        let (place, _) = least.expect("there are more replicas than wanted");
-        place
+        let least = last_first.min_by_key(|(_, id)| priority(id));
+        let (position, _) = least.expect("there are more replicas than wanted");
+        position
     }
 }
 
 /// Returns the broker of every replica of these partitions.
-pub(super) fn holders(partitions: &[Partition]) -> impl Iterator<Item = BrokerId> {
+pub(super) fn replica_brokers(partitions: &[Partition]) -> impl Iterator<Item = BrokerId> {
     partitions
         .iter()
         .flat_map(|partition| partition.replicas.iter().copied())
 }
 
-pub(super) fn too_many_partitions() -> Refused {
-    Refused::LimitExceeded {
+pub(super) fn too_many_partitions() -> Rejected {
+    Rejected::LimitExceeded {
         what: "partitions on one broker",
         limit: BROKER_PARTITIONS_MAX as u64,
         remedy: "delete topics, add brokers, or ask for fewer partitions",

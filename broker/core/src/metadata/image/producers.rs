@@ -8,15 +8,15 @@ use super::brokers::invalid;
 use crate::ids::ProducerId;
 use crate::limits::{NAMED_PRODUCER_UNUSED_MS_MIN, NAMED_PRODUCERS_MAX, PRODUCER_ID_BLOCK_MAX};
 use crate::metadata::command::{AllocateProducerIds, InitNamedProducer};
-use crate::metadata::parts::NamedProducer;
-use crate::metadata::refused::Refused;
+use crate::metadata::entities::NamedProducer;
+use crate::metadata::rejected::Rejected;
 use crate::names::ProducerName;
 
 impl Image {
     pub(super) fn allocate_producer_ids(
         &mut self,
         allocate: &AllocateProducerIds,
-    ) -> Result<Range<ProducerId>, Refused> {
+    ) -> Result<Range<ProducerId>, Rejected> {
         let count = allocate.count;
         if count == 0 || count > PRODUCER_ID_BLOCK_MAX {
             let allowed = format!("give 1 to {PRODUCER_ID_BLOCK_MAX}");
@@ -29,15 +29,15 @@ impl Image {
     pub(super) fn init_named_producer(
         &mut self,
         init: &InitNamedProducer,
-    ) -> Result<NamedProducer, Refused> {
+    ) -> Result<NamedProducer, Rejected> {
         let InitNamedProducer { name, time_ms } = init;
-        let known = self.named_producers.get(name).copied();
-        let gives_way = match known {
+        let existing = self.named_producers.get(name).copied();
+        let evicted = match existing {
             Some(_) => None,
-            None => self.name_that_gives_way(*time_ms)?,
+            None => self.name_to_evict(*time_ms)?,
         };
-        let (id, epoch) = match known {
-            Some(known) if known.epoch < i16::MAX => (known.id, known.epoch + 1),
+        let (id, epoch) = match existing {
+            Some(existing) if existing.epoch < i16::MAX => (existing.id, existing.epoch + 1),
             // The name is new or its epochs are exhausted. A new id does not fence the producer of
             // the last epoch, which affects one start in 32,768.
             _ => {
@@ -49,10 +49,10 @@ impl Image {
         let producer = NamedProducer {
             id,
             epoch,
-            last_used_ms: known.map_or(*time_ms, |known| known.last_used_ms.max(*time_ms)),
+            last_used_ms: existing.map_or(*time_ms, |existing| existing.last_used_ms.max(*time_ms)),
         };
         let named_producers = Arc::make_mut(&mut self.named_producers);
-        if let Some(name) = gives_way {
+        if let Some(name) = evicted {
             named_producers.remove(&name);
         }
         named_producers.insert(name.clone(), producer);
@@ -60,21 +60,21 @@ impl Image {
     }
 
     /// Returns the name to evict for a new one, or `None` while below the limit.
-    fn name_that_gives_way(&self, now_ms: i64) -> Result<Option<ProducerName>, Refused> {
+    fn name_to_evict(&self, now_ms: i64) -> Result<Option<ProducerName>, Rejected> {
         if self.named_producers.len() < NAMED_PRODUCERS_MAX {
             return Ok(None);
         }
         // Names without a recorded time go first, lowest id first.
-        let unused_since = |producer: &NamedProducer| (producer.last_used_ms, producer.id);
+        let lru_key = |producer: &NamedProducer| (producer.last_used_ms, producer.id);
         let names = self.named_producers.iter();
-        let unused_longest = names.min_by_key(|(_, producer)| unused_since(producer));
-        match unused_longest {
+        let least_recently_used = names.min_by_key(|(_, producer)| lru_key(producer));
+        match least_recently_used {
             Some((name, producer))
                 if now_ms.saturating_sub(producer.last_used_ms) >= NAMED_PRODUCER_UNUSED_MS_MIN =>
             {
                 Ok(Some(name.clone()))
             }
-            _ => Err(Refused::LimitExceeded {
+            _ => Err(Rejected::LimitExceeded {
                 what: "named producers",
                 limit: NAMED_PRODUCERS_MAX as u64,
                 remedy: "reuse names, or omit the name to get a new producer id",
@@ -83,9 +83,9 @@ impl Image {
     }
 
     /// Reserves `count` ids and returns the exclusive end of the range.
-    fn take_producer_ids(&mut self, count: u32) -> Result<ProducerId, Refused> {
+    fn take_producer_ids(&mut self, count: u32) -> Result<ProducerId, Rejected> {
         let Some(next) = self.next_producer.0.checked_add(i64::from(count)) else {
-            return Err(Refused::LimitExceeded {
+            return Err(Rejected::LimitExceeded {
                 what: "producer ids",
                 limit: i64::MAX as u64,
                 remedy: "use another cluster; ids of producers are never reused",

@@ -10,25 +10,25 @@ use super::placement::too_many_partitions;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::BROKER_PARTITIONS_MAX;
 use crate::metadata::applied::Applied;
+use crate::metadata::entities::Partition;
 use crate::metadata::moves::{MoveReplicas, Reassignment, ReplicaMove};
-use crate::metadata::parts::Partition;
-use crate::metadata::refused::Refused;
+use crate::metadata::rejected::Rejected;
 
 impl Image {
     /// Validates one entry of [`crate::metadata::Command::ReassignPartitions`], and returns its target replicas.
-    pub fn check_reassignment(&self, one: &ReplicaMove) -> Result<Vec<BrokerId>, Refused> {
-        let id = TopicId(one.partition.topic);
+    pub fn check_reassignment(&self, item: &ReplicaMove) -> Result<Vec<BrokerId>, Rejected> {
+        let id = TopicId(item.partition.topic);
         let topic = self.names.get(&id).and_then(|name| self.topic(name));
-        let partition = self.partition(one.partition);
-        let (topic, partition) = topic.zip(partition).ok_or(Refused::TopicNotFound { id })?;
-        let target = match one.replicas.is_empty() {
+        let partition = self.partition(item.partition);
+        let (topic, partition) = topic.zip(partition).ok_or(Rejected::TopicNotFound { id })?;
+        let target = match item.replicas.is_empty() {
             true => partition.replicas_after_cancellation(),
-            false => one.replicas.clone(),
+            false => item.replicas.clone(),
         };
-        let present = partition.final_replicas();
-        self.check_assignment(&target, present)?;
+        let current = partition.final_replicas();
+        self.check_assignment(&target, current)?;
         let min_in_sync = topic.config.min_in_sync_replicas.unwrap_or(1) as usize;
-        if target.len() < present.len().min(min_in_sync) {
+        if target.len() < current.len().min(min_in_sync) {
             let allowed = format!(
                 "topic {} requires {min_in_sync} replicas in sync; lower min_in_sync_replicas (min.insync.replicas) first",
                 topic.name
@@ -39,22 +39,25 @@ impl Image {
         Ok(target)
     }
 
-    pub(super) fn reassign_partitions(&mut self, moves: &MoveReplicas) -> Result<Applied, Refused> {
+    pub(super) fn reassign_partitions(
+        &mut self,
+        moves: &MoveReplicas,
+    ) -> Result<Applied, Rejected> {
         check_command_size(moves.moves.len())?;
         let mut targets = BTreeMap::new();
-        for one in &moves.moves {
-            targets.insert(one.partition, self.check_reassignment(one)?);
+        for item in &moves.moves {
+            targets.insert(item.partition, self.check_reassignment(item)?);
         }
-        let mut held: BTreeMap<BrokerId, usize> =
+        let mut replica_counts: BTreeMap<BrokerId, usize> =
             self.brokers().map(|it| (it.id, it.replicas)).collect();
         for (key, target) in &targets {
             let partition = self
                 .partition(*key)
                 .expect("the reassignment was validated");
             for new in target.iter().filter(|id| !partition.replicas.contains(id)) {
-                let held = held.entry(*new).or_default();
-                *held += 1;
-                if *held > BROKER_PARTITIONS_MAX {
+                let replica_counts = replica_counts.entry(*new).or_default();
+                *replica_counts += 1;
+                if *replica_counts > BROKER_PARTITIONS_MAX {
                     return Err(too_many_partitions());
                 }
             }
@@ -80,25 +83,25 @@ impl Image {
             });
         }
         for id in resized {
-            self.update_factor(id);
+            self.update_replication_factor(id);
         }
-        self.go_on_moving();
+        self.advance_moves();
         Ok(match *self == before {
-            true => Applied::Nothing,
-            false => Applied::ReplicasMove,
+            true => Applied::NoChange,
+            false => Applied::ReplicasReassigned,
         })
     }
 
     /// Sets a topic's replication factor to its partitions' smallest replica count. The default
     /// minimum ISR follows it.
-    fn update_factor(&mut self, id: TopicId) {
+    fn update_replication_factor(&mut self, id: TopicId) {
         let revision = self.next_revision();
         let topic = Arc::make_mut(self.topic_mut(id).expect("the reassignment was validated"));
         let factors = topic.partitions.iter().map(|it| it.final_replicas().len());
         topic.replication_factor = factors.min().expect("a topic has partitions") as u32;
-        topic.two_in_sync &= topic.replication_factor > 2;
+        topic.default_min_in_sync_is_two &= topic.replication_factor > 2;
         topic.revision = revision;
-        topic.note_growth();
+        topic.update_default_min_in_sync();
         topic.apply_min_in_sync();
     }
 }
@@ -126,8 +129,8 @@ impl Partition {
         if !self.moving_from.is_empty() {
             return self.moving_from.clone();
         }
-        let mut stopped = self.clone();
-        stopped.stop_moving();
-        stopped.final_replicas().to_vec()
+        let mut cancelled = self.clone();
+        cancelled.cancel_move();
+        cancelled.final_replicas().to_vec()
     }
 }

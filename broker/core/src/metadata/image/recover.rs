@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::Image;
 use crate::ids::BrokerId;
 use crate::limits::{RECOVERY_BROKER_ID_GAP, RECOVERY_GAP, RECOVERY_LEADER_EPOCH_GAP};
-use crate::metadata::parts::Duty;
-use crate::metadata::refused::Refused;
+use crate::metadata::entities::AdminState;
+use crate::metadata::rejected::Rejected;
 
 impl Image {
     /// Retires every other broker and makes `survivor` the only replica of every partition, with a recorded loss. Topics
@@ -14,10 +14,10 @@ impl Image {
     ///
     /// The lost majority may have committed changes that this image lacks, so every counter skips a gap. Producer names are
     /// forgotten because their epochs may have risen.
-    pub fn recovered(mut self, survivor: BrokerId) -> Result<Image, Refused> {
+    pub fn recovered(mut self, survivor: BrokerId) -> Result<Image, Rejected> {
         let mut replicas = 0;
         for topic in self.all_topics_mut().map(Arc::make_mut) {
-            topic.two_in_sync = false;
+            topic.default_min_in_sync_is_two = false;
             replicas += topic.partitions.len();
             for partition in &mut topic.partitions {
                 partition.replicas = vec![survivor];
@@ -26,15 +26,16 @@ impl Image {
                 partition.offline.clear();
                 partition.leader_epoch.0 += RECOVERY_LEADER_EPOCH_GAP;
                 partition.epoch += 1;
-                partition.lead_alone(survivor);
+                partition.elect_unclean(survivor);
             }
         }
-        let own = self.brokers.get_mut(&survivor);
-        let own = own.ok_or(Refused::BrokerNotFound { broker: survivor })?;
-        (own.duty, own.fenced, own.replicas) = (Duty::Full, false, replicas);
+        let surviving = self.brokers.get_mut(&survivor);
+        let surviving = surviving.ok_or(Rejected::BrokerNotFound { broker: survivor })?;
+        (surviving.admin_state, surviving.fenced, surviving.replicas) =
+            (AdminState::Active, false, replicas);
         let mut lost = Vec::new();
         for broker in self.brokers.values_mut().filter(|it| it.id != survivor) {
-            broker.duty = Duty::Leaving;
+            broker.admin_state = AdminState::Leaving;
             lost.push(broker.id);
         }
         for broker in lost {

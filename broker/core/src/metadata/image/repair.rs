@@ -5,12 +5,12 @@ use std::sync::Arc;
 use headwater_log::PartitionKey;
 
 use super::Image;
-use super::elections::ElectionRule;
+use super::elections::ElectionSettings;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::REPLICA_REPORTS_PER_COMMAND_MAX;
 use crate::metadata::applied::Applied;
 use crate::metadata::command::REPAIR_LEVEL;
-use crate::metadata::refused::Refused;
+use crate::metadata::rejected::Rejected;
 use crate::metadata::repair::{Condition, Repair, ReportReplicas};
 
 /// Number of other in-sync replicas required before a damaged one is discarded, if the partition
@@ -32,7 +32,7 @@ impl Image {
     ) -> Option<Repair> {
         let partition = self.partition(key)?;
         let is_offline = partition.offline.contains(&broker);
-        if condition == Condition::Sound {
+        if condition == Condition::Healthy {
             return is_offline.then_some(Repair::BringOnline);
         }
         let is_too_old = |level| level < REPAIR_LEVEL;
@@ -41,35 +41,40 @@ impl Image {
         {
             return None;
         }
-        let others_among = |brokers: &[BrokerId]| {
-            let is_live = |id| self.broker(id).is_some_and(|known| !known.fenced);
-            let serves = |id| id != broker && is_live(id) && !partition.offline.contains(&id);
-            brokers.iter().filter(|id| serves(**id)).count()
+        let count_usable_peers = |brokers: &[BrokerId]| {
+            let is_live = |id| self.broker(id).is_some_and(|registered| !registered.fenced);
+            let is_usable_peer =
+                |id| id != broker && is_live(id) && !partition.offline.contains(&id);
+            brokers.iter().filter(|id| is_usable_peer(**id)).count()
         };
-        let in_sync = others_among(&partition.isr);
+        let in_sync = count_usable_peers(&partition.isr);
         if condition == Condition::Unopened {
-            let has_successor = in_sync + others_among(&partition.eligible) > 0;
+            let has_successor = in_sync + count_usable_peers(&partition.eligible) > 0;
             return (has_successor && !is_offline).then_some(Repair::TakeOffline);
         }
         let is_replaced = in_sync >= (partition.replicas.len() - 1).clamp(1, COPIES_BEFORE_DISCARD);
-        let is_sound = |id| self.broker(id).is_some_and(|known| !known.is_impaired());
-        let mut behind = partition
+        let is_healthy = |id| {
+            self.broker(id)
+                .is_some_and(|registered| !registered.is_impaired())
+        };
+        let mut out_of_sync = partition
             .replicas
             .iter()
             .filter(|id| !partition.isr.contains(id));
-        let one_catches_up = behind.any(|id| is_sound(*id) && others_among(&[*id]) > 0);
-        let can_give_way = partition.leader == Some(broker) && in_sync > 0;
+        let any_catching_up =
+            out_of_sync.any(|id| is_healthy(*id) && count_usable_peers(&[*id]) > 0);
+        let can_yield = partition.leader == Some(broker) && in_sync > 0;
         match (is_offline, is_replaced) {
-            (false, false) => (can_give_way && one_catches_up).then_some(Repair::GiveWay),
+            (false, false) => (can_yield && any_catching_up).then_some(Repair::YieldLeadership),
             (false, true) => Some(Repair::TakeOffline),
             (true, true) => Some(Repair::Discard),
             (true, false) => Some(Repair::BringOnline),
         }
     }
 
-    pub(super) fn report_replicas(&mut self, report: &ReportReplicas) -> Result<Applied, Refused> {
+    pub(super) fn report_replicas(&mut self, report: &ReportReplicas) -> Result<Applied, Rejected> {
         if report.conditions.len() > REPLICA_REPORTS_PER_COMMAND_MAX {
-            return Err(Refused::LimitExceeded {
+            return Err(Rejected::LimitExceeded {
                 what: "replicas in one command",
                 limit: REPLICA_REPORTS_PER_COMMAND_MAX as u64,
                 remedy: "send several commands",
@@ -79,7 +84,7 @@ impl Image {
         self.is_fenced(report.broker)?;
         let broker = report.broker.broker;
         let (live, durability) = (self.live_brokers(), self.default_durability());
-        let mut applied = Applied::Nothing;
+        let mut applied = Applied::NoChange;
         for &(key, condition) in &report.conditions {
             let step = self.repair(key, broker, condition);
             let Some(step) = step.filter(|step| *step != Repair::Discard) else {
@@ -87,18 +92,18 @@ impl Image {
             };
             let topic = self.topic_mut(TopicId(key.topic));
             let topic = Arc::make_mut(topic.expect("the partition exists"));
-            let rule = ElectionRule::of(topic, durability);
+            let settings = ElectionSettings::of(topic, durability);
             let partition = topic.partitions.get_mut(key.index as usize);
             partition
                 .expect("the partition exists")
                 .change(|partition| match step {
-                    Repair::GiveWay => partition.lead_by_another(&live),
+                    Repair::YieldLeadership => partition.elect_other(&live),
                     Repair::TakeOffline => {
                         partition.offline.push(broker);
                         partition.offline.sort();
                         partition.isr.retain(|id| *id != broker);
                         partition.eligible.retain(|id| *id != broker);
-                        partition.elect(&live, rule);
+                        partition.elect(&live, settings);
                     }
                     Repair::BringOnline => {
                         partition.offline.retain(|id| *id != broker);

@@ -9,7 +9,7 @@ use super::moves::check_command_size;
 use crate::ids::{BrokerId, TopicId};
 use crate::metadata::applied::Applied;
 use crate::metadata::election::{ElectLeaders, Election, ElectionKind};
-use crate::metadata::refused::Refused;
+use crate::metadata::rejected::Rejected;
 
 impl Image {
     /// Returns the result that an election would have now, or `None` if the partition does not
@@ -26,23 +26,25 @@ impl Image {
                 return Some(Election::NotNeeded);
             }
             (ElectionKind::Preferred, _) => {
-                candidates.find(|id| partition.returns_to(*id, &live, min_in_sync))
+                candidates.find(|id| partition.should_return_to(*id, &live, min_in_sync))
             }
             (ElectionKind::Unclean, None) => {
-                let drawbacks = |id: &BrokerId| {
+                let penalty = |id: &BrokerId| {
                     let log_end = partition.last_known.get(id).copied();
                     (partition.offline.contains(id), Reverse(log_end))
                 };
-                candidates.filter(|id| live.has(*id)).min_by_key(drawbacks)
+                candidates
+                    .filter(|id| live.contains(*id))
+                    .min_by_key(penalty)
             }
         };
         Some(winner.map_or(Election::NoCandidate, Election::Winner))
     }
 
-    pub(super) fn elect_leaders(&mut self, elect: &ElectLeaders) -> Result<Applied, Refused> {
+    pub(super) fn elect_leaders(&mut self, elect: &ElectLeaders) -> Result<Applied, Rejected> {
         check_command_size(elect.partitions.len())?;
         let live = self.live_brokers();
-        let mut applied = Applied::Nothing;
+        let mut applied = Applied::NoChange;
         for &key in &elect.partitions {
             let Some(Election::Winner(winner)) = self.election(key, elect.kind) else {
                 continue;
@@ -51,13 +53,13 @@ impl Image {
                 .partition_mut(key)
                 .expect("a partition with a winner exists");
             partition.change(|partition| match elect.kind {
-                ElectionKind::Preferred => partition.lead_by_preferred(&live),
-                ElectionKind::Unclean => partition.lead_alone(winner),
+                ElectionKind::Preferred => partition.elect_preferred(&live),
+                ElectionKind::Unclean => partition.elect_unclean(winner),
             });
             applied = Applied::LeadersElected;
         }
         if applied == Applied::LeadersElected {
-            self.go_on_moving();
+            self.advance_moves();
         }
         Ok(applied)
     }

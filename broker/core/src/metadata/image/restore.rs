@@ -8,9 +8,9 @@ use headwater_record::LeaderEpoch;
 
 use super::Image;
 use crate::ids::{ProducerId, TopicId};
-use crate::limits::NUMBER_MAX;
+use crate::limits::COUNTER_MAX;
 use crate::metadata::command::FEATURE_LEVEL;
-use crate::metadata::parts::{Cluster, Partition, Topic};
+use crate::metadata::entities::{Cluster, Partition, Topic};
 use crate::metadata::tier::{RestoredFrom, TierHead};
 
 impl Image {
@@ -37,7 +37,7 @@ impl Image {
         });
         let revision = snapshot.next_revision();
         let topics = snapshot.topics.into_iter().map(|(name, mut topic)| {
-            orphan(Arc::make_mut(&mut topic));
+            clear_replicas(Arc::make_mut(&mut topic));
             (name, topic)
         });
         Image {
@@ -50,7 +50,7 @@ impl Image {
             groups_topic: None,
             topic_defaults: None,
             names: snapshot.names,
-            tombstones: BTreeMap::new(),
+            deleted_topics: BTreeMap::new(),
             named_producers: Arc::default(),
             next_broker: snapshot.next_broker,
             next_producer: snapshot.next_producer.max(next_producer_min),
@@ -62,11 +62,11 @@ impl Image {
 
     /// Copies a topic from another image, without replicas. It replaces any topic with the same id
     /// or name; the id of one displaced by name is returned. Only for images that no backend owns.
-    pub fn take_topic(&mut self, topic: &Topic) -> Option<TopicId> {
-        self.forget_topic(topic.id);
-        let namesake = self.topic(&topic.name).map(|namesake| namesake.id);
-        if let Some(namesake) = namesake {
-            self.forget_topic(namesake);
+    pub fn import_topic(&mut self, topic: &Topic) -> Option<TopicId> {
+        self.remove_topic(topic.id);
+        let same_name = self.topic(&topic.name).map(|same_name| same_name.id);
+        if let Some(same_name) = same_name {
+            self.remove_topic(same_name);
         }
         let mut topic = topic.clone();
         for partition in &mut topic.partitions {
@@ -82,7 +82,7 @@ impl Image {
         self.revision = self.revision.max(topic.revision);
         self.names.insert(topic.id, topic.name.clone());
         self.topics.insert(topic.name.clone(), Arc::new(topic));
-        namesake
+        same_name
     }
 
     /// The id that the next producer gets.
@@ -91,7 +91,7 @@ impl Image {
     }
 
     /// Removes a topic without a deleted-topic marker. Only for images that no backend owns.
-    pub fn forget_topic(&mut self, id: TopicId) {
+    pub fn remove_topic(&mut self, id: TopicId) {
         if let Some(name) = self.names.remove(&id) {
             self.topics.remove(&name);
         }
@@ -107,18 +107,18 @@ impl Image {
             return false;
         };
         // Leave room for many later epochs.
-        if head.start > head.end || head.leader_epoch.0 > NUMBER_MAX / 2 {
+        if head.start > head.end || head.leader_epoch.0 > COUNTER_MAX / 2 {
             return false;
         }
-        let above = LeaderEpoch(head.leader_epoch.0 + 1);
-        partition.leader_epoch = partition.leader_epoch.max(above);
+        let min_epoch = LeaderEpoch(head.leader_epoch.0 + 1);
+        partition.leader_epoch = partition.leader_epoch.max(min_epoch);
         partition.tier = Some(head);
         true
     }
 }
 
-fn orphan(topic: &mut Topic) {
-    topic.two_in_sync = false;
+fn clear_replicas(topic: &mut Topic) {
+    topic.default_min_in_sync_is_two = false;
     for partition in &mut topic.partitions {
         let Partition {
             replicas,

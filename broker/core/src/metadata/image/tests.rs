@@ -1,8 +1,8 @@
 //! Effects and rejections of metadata commands.
 
+mod admin_state;
 mod defaults;
 mod disruption;
-mod duty;
 mod elections;
 mod groups;
 mod kafka_values;
@@ -33,7 +33,7 @@ fn create_topic(image: &mut Image, topic: &str, number: u128, partitions: u32) {
 }
 
 /// Asserts that a command is rejected with this reason and changes nothing.
-fn refused(image: &Image, command: Command, reason: &str, message: &str) {
+fn assert_rejected(image: &Image, command: Command, reason: &str, message: &str) {
     let mut after = image.clone();
     let error = after.apply(&command).unwrap_err();
     assert_eq!(
@@ -61,21 +61,21 @@ fn update(image: &Image, topic: &str, change: impl FnOnce(&mut UpdateTopic)) -> 
 fn nothing_is_accepted_before_the_cluster_is_formed() {
     let image = Image::default();
     let message = "the cluster has not been formed yet; form it and try again";
-    refused(&image, register(1, &[1]), "CLUSTER_NOT_FORMED", message);
+    assert_rejected(&image, register(1, &[1]), "CLUSTER_NOT_FORMED", message);
 }
 
 #[test]
-fn forming_again_is_nothing_and_forming_another_cluster_is_refused() {
+fn forming_is_idempotent_and_rejects_another_cluster() {
     let mut image = Image::default();
     assert_eq!(image.apply(&form()), Ok(Applied::ClusterFormed));
-    assert_eq!(image.apply(&form()), Ok(Applied::Nothing));
+    assert_eq!(image.apply(&form()), Ok(Applied::NoChange));
     assert_eq!(image.revision(), Revision(1));
     let other = FormCluster {
         cluster: ClusterId(STORAGE.0),
         first_storage: STORAGE,
     };
     let message = format!("this is cluster {CLUSTER} already; it cannot be formed again");
-    refused(
+    assert_rejected(
         &image,
         Command::FormCluster(other),
         "CLUSTER_ALREADY_FORMED",
@@ -95,7 +95,7 @@ fn the_first_broker_is_the_one_that_the_cluster_was_formed_with() {
         broker,
         epoch,
         rolled_back: false,
-        led: vec![],
+        led_partitions: vec![],
     });
     assert_eq!(applied, expected);
 }
@@ -108,7 +108,7 @@ fn registering_raises_the_epoch_of_every_partition_that_the_broker_leads() {
         broker,
         epoch,
         rolled_back,
-        led,
+        led_partitions: led,
     }) = image.apply(&register(1, &[1, 9])).unwrap()
     else {
         panic!("it is a registration");
@@ -149,14 +149,14 @@ fn the_same_incarnation_again_changes_nothing() {
         broker,
         epoch,
         rolled_back: false,
-        led: vec![],
+        led_partitions: vec![],
     });
     assert_eq!(applied, expected);
     assert_eq!(image.topic(&name("orders")).cloned(), before);
 }
 
 #[test]
-fn a_disk_that_does_not_know_the_recorded_incarnation_was_rolled_back() {
+fn a_disk_without_the_recorded_incarnation_counts_as_rolled_back() {
     let mut image = cluster(1);
     let confirm = |incarnation_number, epoch| {
         Command::ConfirmIncarnation(ConfirmIncarnation {
@@ -170,7 +170,7 @@ fn a_disk_that_does_not_know_the_recorded_incarnation_was_rolled_back() {
         Ok(Applied::IncarnationConfirmed)
     );
     let message = "broker 1 is registered under epoch 2, not 1";
-    refused(&image, confirm(8, 1), "BROKER_EPOCH_STALE", message);
+    assert_rejected(&image, confirm(8, 1), "BROKER_EPOCH_STALE", message);
     for (known, expected) in [(&[7, 8][..], false), (&[1, 8][..], true)] {
         let mut image = image.clone();
         let applied = image.apply(&register(1, known)).unwrap();
@@ -188,7 +188,7 @@ fn a_node_name_belongs_to_one_data_directory() {
     other.node_name = "broker-1".to_owned();
     let message = "node name broker-1 belongs to broker 1 with another data directory; use another node name, restore the original directory, or replace broker 1 if its disk \
                    is lost";
-    refused(
+    assert_rejected(
         &image,
         Command::RegisterBroker(other),
         "NODE_NAME_TAKEN",
@@ -197,7 +197,7 @@ fn a_node_name_belongs_to_one_data_directory() {
 }
 
 #[test]
-fn a_registration_names_the_brokers_addresses_and_the_same_again_changes_only_them() {
+fn repeating_a_registration_updates_only_the_addresses() {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, 1);
     let at = |port: u16| [("client".to_owned(), format!("broker-1.example.com:{port}"))].into();
@@ -212,22 +212,22 @@ fn a_registration_names_the_brokers_addresses_and_the_same_again_changes_only_th
     let Applied::BrokerRegistered(registered) = applied else {
         panic!("it is a registration");
     };
-    assert_eq!(registered.led, []);
+    assert_eq!(registered.led_partitions, []);
     expected.revision = image.revision;
     expected.brokers.get_mut(&BrokerId(1)).unwrap().addresses = at(7750);
     assert_eq!(image, expected);
 }
 
 #[test]
-fn addresses_out_of_bounds_are_refused_with_the_reason() {
+fn addresses_out_of_bounds_are_rejected_with_the_reason() {
     let image = cluster(1);
     let check = |listener: &str, address: &str, message: Option<&str>| {
         let mut register = registration(1, &[1, 2]);
         let (listener, address) = (listener.to_owned(), address.to_owned());
         register.addresses = [(listener, address)].into();
-        let refused = image.clone().apply(&register.into()).err();
-        let refused = refused.map(|refused| refused.to_string());
-        assert_eq!(refused.as_deref(), message);
+        let rejected = image.clone().apply(&register.into()).err();
+        let rejected = rejected.map(|rejected| rejected.to_string());
+        assert_eq!(rejected.as_deref(), message);
     };
     for good in ["localhost:1", "10.0.0.1:65535", "[::1]:7650"] {
         check("client", good, None);
@@ -256,7 +256,7 @@ fn addresses_out_of_bounds_are_refused_with_the_reason() {
 }
 
 #[test]
-fn a_registration_out_of_bounds_is_refused() {
+fn a_registration_out_of_bounds_is_rejected() {
     let image = cluster(1);
     let check = |change: fn(&mut crate::metadata::RegisterBroker), reason: &str| {
         let mut register = registration(1, &[1, 2]);
@@ -292,12 +292,12 @@ fn a_registration_out_of_bounds_is_refused() {
 }
 
 #[test]
-fn a_topic_that_cannot_be_is_refused_with_the_reason() {
+fn an_invalid_topic_is_rejected_with_the_reason() {
     let mut image = cluster(1);
     create_topic(&mut image, "shop/orders", 1, 1);
     create_topic(&mut image, "default/a.b", 2, 1);
     let check = |topic: CreateTopic, reason: &str, message: &str| {
-        refused(&image, Command::CreateTopic(topic), reason, message);
+        assert_rejected(&image, Command::CreateTopic(topic), reason, message);
     };
     check(
         create("shop/orders", 3, 1),
@@ -360,7 +360,7 @@ fn a_broker_takes_a_bounded_number_of_partitions() {
     }
     let message = "partitions on one broker are limited to 100000; delete topics, add brokers, or \
                    ask for fewer partitions";
-    refused(
+    assert_rejected(
         &image,
         Command::CreateTopic(create("x", 99, 1)),
         "LIMIT_EXCEEDED",
@@ -376,7 +376,7 @@ fn a_broker_takes_a_bounded_number_of_partitions() {
 }
 
 #[test]
-fn a_topic_grows_and_takes_settings_in_one_step() {
+fn one_update_adds_partitions_and_changes_settings() {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, 2);
     let grow = update(&image, "orders", |update| {
@@ -399,22 +399,22 @@ fn a_topic_grows_and_takes_settings_in_one_step() {
     assert_eq!(image.broker(BrokerId(1)).unwrap().replicas, 5);
 
     let message = "revision is 4, the request expects 3; read it again and retry";
-    refused(&image, grow, "REVISION_MISMATCH", message);
+    assert_rejected(&image, grow, "REVISION_MISMATCH", message);
     let same = update(&image, "orders", |_| {});
-    assert_eq!(image.apply(&same), Ok(Applied::Nothing));
+    assert_eq!(image.apply(&same), Ok(Applied::NoChange));
     let shrink = update(&image, "orders", |update| update.partitions = Some(4));
     let message = "the topic has 5 partitions and cannot shrink to 4; create another topic and \
                    move the records";
-    refused(&image, shrink, "PARTITIONS_SHRINK", message);
+    assert_rejected(&image, shrink, "PARTITIONS_SHRINK", message);
     let bad = update(&image, "orders", |update| {
         update.config.min_in_sync_replicas = Some(2)
     });
     let message = "min_in_sync_replicas is 2; give 1 to 1 (the replication factor)";
-    refused(&image, bad, "INVALID_CONFIG", message);
+    assert_rejected(&image, bad, "INVALID_CONFIG", message);
 }
 
 #[test]
-fn a_deleted_topic_leaves_a_tombstone_until_every_broker_has_confirmed() {
+fn a_deleted_topic_is_tracked_until_every_broker_has_confirmed() {
     let mut image = cluster(2);
     create_topic(&mut image, "orders", 1, 2);
     let delete = Command::DeleteTopic(DeleteTopic {
@@ -432,10 +432,10 @@ fn a_deleted_topic_leaves_a_tombstone_until_every_broker_has_confirmed() {
         "there is no topic with id {}; it may just have been deleted",
         topic_id(1)
     );
-    refused(&image, delete, "TOPIC_NOT_FOUND", &message);
+    assert_rejected(&image, delete, "TOPIC_NOT_FOUND", &message);
     let again = Command::CreateTopic(create("orders", 1, 1));
     let message = format!("topic id {} is in use; generate another", topic_id(1));
-    refused(&image, again, "TOPIC_ID_USED", &message);
+    assert_rejected(&image, again, "TOPIC_ID_USED", &message);
 
     let confirm = |broker| Command::ConfirmTopicDeleted {
         id: topic_id(1),
@@ -443,15 +443,15 @@ fn a_deleted_topic_leaves_a_tombstone_until_every_broker_has_confirmed() {
     };
     let confirmed = |last| Ok(Applied::TopicDeletionConfirmed { last });
     assert_eq!(image.apply(&confirm(1)), confirmed(false));
-    assert_eq!(image.apply(&confirm(1)), Ok(Applied::Nothing));
-    assert_eq!(image.tombstones().count(), 1);
+    assert_eq!(image.apply(&confirm(1)), Ok(Applied::NoChange));
+    assert_eq!(image.deleted_topics().count(), 1);
     assert_eq!(image.apply(&confirm(2)), confirmed(true));
-    assert_eq!(image.tombstones().count(), 0);
+    assert_eq!(image.deleted_topics().count(), 0);
     create_topic(&mut image, "orders", 2, 1);
 }
 
 #[test]
-fn an_unknown_name_brings_up_those_that_look_like_it() {
+fn an_unknown_name_yields_similar_names() {
     let mut image = cluster(1);
     for (number, topic) in (1..).zip(["orders", "order", "shop/orders", "payments", "zebra"]) {
         create_topic(&mut image, topic, number, 1);
@@ -464,7 +464,7 @@ fn an_unknown_name_brings_up_those_that_look_like_it() {
 }
 
 #[test]
-fn a_topic_that_is_created_again_begins_above_the_leaderships_of_the_old_one() {
+fn a_recreated_topic_starts_above_the_old_leader_epochs() {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, 2);
     let epochs = |image: &Image| {

@@ -7,98 +7,101 @@ use super::Image;
 use crate::ids::{BrokerId, ClusterId, TopicId};
 use crate::limits::TIER_HEADS_PER_COMMAND_MAX;
 use crate::metadata::applied::Applied;
-use crate::metadata::refused::Refused;
+use crate::metadata::rejected::Rejected;
 use crate::metadata::tier::{
-    CommitTierHeads, JudgedHeads, TierHead, TierHeadCommit, TierHeadRefused,
+    CommitTierHeads, TierHead, TierHeadCommit, TierHeadRejected, TierHeadResults,
 };
 
 impl Image {
     pub(super) fn commit_tier_heads(
         &mut self,
         commit: &CommitTierHeads,
-    ) -> Result<JudgedHeads, Refused> {
+    ) -> Result<TierHeadResults, Rejected> {
         if commit.heads.len() > TIER_HEADS_PER_COMMAND_MAX {
-            return Err(Refused::LimitExceeded {
+            return Err(Rejected::LimitExceeded {
                 what: "tier heads in one command",
                 limit: TIER_HEADS_PER_COMMAND_MAX as u64,
                 remedy: "send several commands",
             });
         }
-        let (mut committed, mut refused) = (Vec::new(), Vec::new());
-        for one in &commit.heads {
-            match self.judge_tier_head(commit.broker, one) {
+        let (mut committed, mut rejected) = (Vec::new(), Vec::new());
+        for item in &commit.heads {
+            match self.validate_tier_head(commit.broker, item) {
                 Ok(()) => {
-                    self.put_tier_head(one.partition, one.head);
-                    committed.push(one.partition);
+                    self.store_tier_head(item.partition, item.head);
+                    committed.push(item.partition);
                 }
-                Err(why) => refused.push((one.partition, why)),
+                Err(reason) => rejected.push((item.partition, reason)),
             }
         }
-        Ok(JudgedHeads { committed, refused })
+        Ok(TierHeadResults {
+            committed,
+            rejected,
+        })
     }
 
-    fn judge_tier_head(
+    fn validate_tier_head(
         &self,
         broker: BrokerId,
         commit: &TierHeadCommit,
-    ) -> Result<(), TierHeadRefused> {
+    ) -> Result<(), TierHeadRejected> {
         let TierHeadCommit {
             partition,
             parent,
             head,
         } = commit;
         let Some(partition) = self.partition(*partition) else {
-            return Err(TierHeadRefused::TopicGone);
+            return Err(TierHeadRejected::TopicDeleted);
         };
         if partition.leader != Some(broker) {
-            return Err(TierHeadRefused::NotLeader);
+            return Err(TierHeadRejected::NotLeader);
         }
         let current = partition.leader_epoch;
         if planted::instead(Bug::HeadOfAnyEpoch, head.leader_epoch != current, false) {
-            return Err(TierHeadRefused::StaleEpoch { current });
+            return Err(TierHeadRejected::StaleEpoch { current });
         }
-        let present = partition.tier;
-        let current = present.map(|head| head.number);
+        let existing = partition.tier;
+        let current = existing.map(|head| head.number);
         let (parent, current) =
             planted::instead(Bug::HeadOfAnyParent, (*parent, current), (None, None));
         if parent != current {
-            return Err(TierHeadRefused::WrongParent { current });
+            return Err(TierHeadRejected::WrongParent { current });
         }
         if current.is_some_and(|number| head.number <= number) {
-            return Err(TierHeadRefused::NumberNotAbove);
+            return Err(TierHeadRejected::NumberNotIncreasing);
         }
-        let moves_back = |present: TierHead| head.start < present.start || head.end < present.end;
-        if head.start > head.end || present.is_some_and(moves_back) {
-            return Err(TierHeadRefused::MovesBack);
+        let regresses = |existing: TierHead| head.start < existing.start || head.end < existing.end;
+        if head.start > head.end || existing.is_some_and(regresses) {
+            return Err(TierHeadRejected::OffsetsRegress);
         }
         Ok(())
     }
 
-    fn put_tier_head(&mut self, key: PartitionKey, head: TierHead) {
+    fn store_tier_head(&mut self, key: PartitionKey, head: TierHead) {
         let partition = self.partition_mut(key);
         partition.expect("the head was validated").tier = Some(head);
     }
 
     pub(super) fn confirm_tier_deleted(&mut self, id: TopicId) -> Applied {
-        let Some(tombstone) = self.tombstones.get_mut(&id) else {
-            return Applied::Nothing;
+        let Some(deleted) = self.deleted_topics.get_mut(&id) else {
+            return Applied::NoChange;
         };
-        if !tombstone.tiered {
-            return Applied::Nothing;
+        if !deleted.tiered {
+            return Applied::NoChange;
         }
-        tombstone.tiered = false;
-        tombstone.heads.clear();
-        self.drop_confirmed(id)
+        deleted.tiered = false;
+        deleted.heads.clear();
+        self.drop_if_confirmed(id)
     }
 
-    pub(super) fn adopt_tier(&mut self, cluster: ClusterId) -> Result<Applied, Refused> {
+    pub(super) fn adopt_tier(&mut self, cluster: ClusterId) -> Result<Applied, Rejected> {
         match &mut self.restored_from {
-            Some(from) if from.cluster == cluster && from.adopted => Ok(Applied::Nothing),
+            Some(from) if from.cluster == cluster && from.adopted => Ok(Applied::NoChange),
             Some(from) if from.cluster == cluster => {
                 from.adopted = true;
                 Ok(Applied::TierAdopted)
             }
-            _ => Err(Refused::NotRestoredFrom { cluster }),
+            _ => Err(Rejected::NotRestoredFrom { cluster }),
         }
     }
 }

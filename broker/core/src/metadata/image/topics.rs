@@ -7,19 +7,19 @@ use headwater_record::LeaderEpoch;
 
 use super::Image;
 use super::brokers::invalid;
-use super::placement::holders;
+use super::placement::replica_brokers;
 use crate::ids::{BrokerId, TopicId};
 use crate::limits::{
-    KAFKA_LONG_VALUES_BYTES_MAX, NAME_BYTES_MAX, NEAREST_NAMES_COMPARED_MAX, NEAREST_NAMES_MAX,
-    NUMBER_MAX, REPLICATION_FACTOR_MAX, TOMBSTONE_HEADS_MAX, TOMBSTONES_MAX, TOPIC_PARTITIONS_MAX,
-    TOPICS_MAX,
+    COUNTER_MAX, DELETED_TOPIC_HEADS_MAX, DELETED_TOPICS_MAX, KAFKA_LONG_VALUES_BYTES_MAX,
+    NAME_BYTES_MAX, NEAREST_NAMES_COMPARED_MAX, NEAREST_NAMES_MAX, REPLICATION_FACTOR_MAX,
+    TOPIC_PARTITIONS_MAX, TOPICS_MAX,
 };
 use crate::metadata::applied::Applied;
 use crate::metadata::command::{
     CreateTopic, DeleteTopic, GROUPS_LEVEL, KAFKA_LEVEL, SAFETY_LEVEL, UpdateTopic,
 };
-use crate::metadata::parts::{Tombstone, Topic, TopicDefaults};
-use crate::metadata::refused::Refused;
+use crate::metadata::entities::{DeletedTopic, Topic, TopicDefaults};
+use crate::metadata::rejected::Rejected;
 use crate::metadata::tier::TierHead;
 use crate::metadata::topic_config::TopicConfig;
 use crate::names::TopicName;
@@ -30,7 +30,7 @@ impl Image {
     pub fn nearest_topics(&self, name: &TopicName) -> Vec<String> {
         // Allow at most a third of the letters to differ, or every name would match.
         let distance_max = (name.name().len() / 3).clamp(1, 4);
-        let first = self
+        let after = self
             .topics
             .range(name.clone()..)
             .take(NEAREST_NAMES_COMPARED_MAX / 2);
@@ -39,21 +39,22 @@ impl Image {
             .range(..name.clone())
             .rev()
             .take(NEAREST_NAMES_COMPARED_MAX / 2);
-        let mut near: Vec<(usize, &TopicName)> = first
+        let mut matches: Vec<(usize, &TopicName)> = after
             .chain(before)
             .filter_map(|(other, _)| {
-                let lengths = other.name().len().abs_diff(name.name().len());
-                if lengths > distance_max {
+                let length_difference = other.name().len().abs_diff(name.name().len());
+                if length_difference > distance_max {
                     return None;
                 }
-                let namespaces = usize::from(other.namespace() != name.namespace());
+                let namespace_distance = usize::from(other.namespace() != name.namespace());
                 let distance = strsim::osa_distance(other.name(), name.name());
-                (distance <= distance_max && distance * namespaces == 0)
-                    .then_some((distance + namespaces, other))
+                (distance <= distance_max && distance * namespace_distance == 0)
+                    .then_some((distance + namespace_distance, other))
             })
             .collect();
-        near.sort();
-        near.into_iter()
+        matches.sort();
+        matches
+            .into_iter()
             .take(NEAREST_NAMES_MAX)
             .map(|(_, name)| name.to_string())
             .collect()
@@ -62,17 +63,17 @@ impl Image {
     pub(super) fn set_topic_defaults(
         &mut self,
         defaults: &TopicDefaults,
-    ) -> Result<Applied, Refused> {
+    ) -> Result<Applied, Rejected> {
         check_partition_count(defaults.partitions)?;
         defaults.config.validate(REPLICATION_FACTOR_MAX)?;
         if self.topic_defaults.as_ref() == Some(defaults) {
-            return Ok(Applied::Nothing);
+            return Ok(Applied::NoChange);
         }
         self.topic_defaults = Some(defaults.clone());
         Ok(Applied::TopicDefaultsSet)
     }
 
-    pub(super) fn create_topic(&mut self, create: &CreateTopic) -> Result<Applied, Refused> {
+    pub(super) fn create_topic(&mut self, create: &CreateTopic) -> Result<Applied, Rejected> {
         self.check_new_topic(create)?;
         self.check_kafka_values(create.id, &create.config)?;
         check_partition_count(create.partitions)?;
@@ -91,14 +92,14 @@ impl Image {
                 [replication_factor; 2],
             )?,
         };
-        self.count_replicas(holders(&partitions), usize::saturating_add);
+        self.adjust_replica_counts(replica_brokers(&partitions), usize::saturating_add);
         let topic = Topic {
             id: create.id,
             name: create.name.clone(),
             config: create.config.clone(),
             replication_factor,
             partitions,
-            two_in_sync: self.wants_two_in_sync(replication_factor),
+            default_min_in_sync_is_two: self.default_min_in_sync_is_two(replication_factor),
             create_time_ms: create.create_time_ms,
             revision: self.next_revision(),
         };
@@ -107,9 +108,9 @@ impl Image {
         Ok(Applied::TopicCreated { id: create.id })
     }
 
-    fn check_new_topic(&self, create: &CreateTopic) -> Result<(), Refused> {
+    fn check_new_topic(&self, create: &CreateTopic) -> Result<(), Rejected> {
         if let Some(topic) = self.topic(&create.name) {
-            return Err(Refused::TopicExists {
+            return Err(Rejected::TopicExists {
                 name: topic.name.clone(),
                 id: topic.id,
             });
@@ -123,13 +124,13 @@ impl Image {
         }
         let other = create.name.collides_with(&create.default_namespace);
         if let Some(other) = other.filter(|other| self.topics.contains_key(other)) {
-            return Err(Refused::TopicNameCollides {
+            return Err(Rejected::TopicNameCollides {
                 name: create.name.clone(),
                 other,
             });
         }
         if self.topics.len() >= TOPICS_MAX {
-            return Err(Refused::LimitExceeded {
+            return Err(Rejected::LimitExceeded {
                 what: "topics",
                 limit: TOPICS_MAX as u64,
                 remedy: "delete some, or use more partitions instead of more topics",
@@ -140,12 +141,12 @@ impl Image {
 
     /// Enforces the cluster's limit on long values. Only lists of throttled replicas are long, so
     /// most commands skip the sum.
-    fn check_kafka_values(&self, id: TopicId, config: &TopicConfig) -> Result<(), Refused> {
-        let own = config.kafka.long_bytes();
+    fn check_kafka_values(&self, id: TopicId, config: &TopicConfig) -> Result<(), Rejected> {
+        let topic_bytes = config.kafka.long_bytes();
         let others = self.topics().filter(|topic| topic.id != id);
         let others = others.map(|topic| topic.config.kafka.long_bytes());
-        if own > 0 && own + others.sum::<usize>() > KAFKA_LONG_VALUES_BYTES_MAX {
-            return Err(Refused::LimitExceeded {
+        if topic_bytes > 0 && topic_bytes + others.sum::<usize>() > KAFKA_LONG_VALUES_BYTES_MAX {
+            return Err(Rejected::LimitExceeded {
                 what: "bytes in lists of throttled replicas",
                 limit: KAFKA_LONG_VALUES_BYTES_MAX as u64,
                 remedy: "delete these settings from some topics",
@@ -154,65 +155,65 @@ impl Image {
         Ok(())
     }
 
-    pub(super) fn check_new_id(&self, id: TopicId) -> Result<(), Refused> {
-        if self.topic_by_id(id).is_some() || self.tombstones.contains_key(&id) {
-            return Err(Refused::TopicIdUsed { id });
+    pub(super) fn check_new_id(&self, id: TopicId) -> Result<(), Rejected> {
+        if self.topic_by_id(id).is_some() || self.deleted_topics.contains_key(&id) {
+            return Err(Rejected::TopicIdUsed { id });
         }
         Ok(())
     }
 
-    pub(super) fn update_topic(&mut self, update: &UpdateTopic) -> Result<Applied, Refused> {
+    pub(super) fn update_topic(&mut self, update: &UpdateTopic) -> Result<Applied, Rejected> {
         let UpdateTopic {
             id,
             expected_revision: expected,
             partitions,
-            replication_factor: factor_asked,
+            replication_factor: requested_factor,
             assignments,
             config,
         } = update;
         let name = self.names.get(id);
-        let name = name.ok_or(Refused::TopicNotFound { id: *id })?.clone();
+        let name = name.ok_or(Rejected::TopicNotFound { id: *id })?.clone();
         let topic = self.topic(&name).expect("the id index matches the topics");
         if topic.revision != *expected {
             let (expected, actual) = (*expected, topic.revision);
-            return Err(Refused::RevisionMismatch { expected, actual });
+            return Err(Rejected::RevisionMismatch { expected, actual });
         }
-        let replication_factor = match factor_asked {
-            Some(_) => self.replication_factor(*factor_asked)?,
+        let replication_factor = match requested_factor {
+            Some(_) => self.replication_factor(*requested_factor)?,
             None => topic.replication_factor,
         };
         config.validate(replication_factor)?;
         self.check_kafka_values(*id, config)?;
-        let present = topic.partitions.len() as u32;
-        let asked = partitions.unwrap_or(present);
-        check_partition_count(asked)?;
-        if asked < present {
-            return Err(Refused::PartitionsShrink { present, asked });
+        let current = topic.partitions.len() as u32;
+        let requested = partitions.unwrap_or(current);
+        check_partition_count(requested)?;
+        if requested < current {
+            return Err(Rejected::PartitionsShrink { current, requested });
         }
         let config_changed = topic.config != *config;
         // A restored topic has fewer replicas than its replication factor.
         let factors = [topic.replication_factor, topic.replicas() as u32];
         let factor_changed =
-            factor_asked.is_some_and(|asked| match self.feature_level >= KAFKA_LEVEL {
-                true => !topic.has_factor(asked),
-                false => factors != [asked; 2],
+            requested_factor.is_some_and(|requested| match self.feature_level >= KAFKA_LEVEL {
+                true => !topic.has_replication_factor(requested),
+                false => factors != [requested; 2],
             });
-        if !config_changed && !factor_changed && asked == present {
-            return Ok(Applied::Nothing);
+        if !config_changed && !factor_changed && requested == current {
+            return Ok(Applied::NoChange);
         }
         let added = if !assignments.is_empty() {
-            let factors = factor_asked.map_or(factors, |asked| [asked; 2]);
-            self.assign(assignments, asked - present, factors)?
-        } else if asked == present && self.feature_level >= SAFETY_LEVEL {
+            let factors = requested_factor.map_or(factors, |requested| [requested; 2]);
+            self.assign(assignments, requested - current, factors)?
+        } else if requested == current && self.feature_level >= SAFETY_LEVEL {
             Vec::new()
         } else {
-            self.place(present, asked, replication_factor)?
+            self.place(current, requested, replication_factor)?
         };
         if factor_changed {
             let plan = self.plan_replicas(&topic.partitions, replication_factor)?;
-            self.put_replicas(*id, replication_factor, plan);
+            self.apply_replica_plan(*id, replication_factor, plan);
         }
-        self.count_replicas(holders(&added), usize::saturating_add);
+        self.adjust_replica_counts(replica_brokers(&added), usize::saturating_add);
         let revision = self.next_revision();
         let topic = self
             .topics
@@ -222,38 +223,38 @@ impl Image {
         topic.partitions.extend(added);
         topic.config = config.clone();
         topic.revision = revision;
-        topic.note_growth();
+        topic.update_default_min_in_sync();
         topic.apply_min_in_sync();
         Ok(Applied::TopicUpdated {
             id: *id,
             config_changed,
-            added: present..asked,
+            added: current..requested,
         })
     }
 
-    pub(super) fn delete_topic(&mut self, delete: &DeleteTopic) -> Result<Applied, Refused> {
+    pub(super) fn delete_topic(&mut self, delete: &DeleteTopic) -> Result<Applied, Rejected> {
         let id = delete.id;
         let name = self
             .names
             .get(&id)
-            .ok_or(Refused::TopicNotFound { id })?
+            .ok_or(Rejected::TopicNotFound { id })?
             .clone();
         let heads = self.tier_heads(&name);
-        self.check_new_tombstone(heads.len())?;
+        self.check_deleted_topic_limits(heads.len())?;
         let topic = self
             .topics
             .remove(&name)
             .expect("the id index matches the topics");
         self.names.remove(&id);
-        self.count_replicas(holders(&topic.partitions), usize::saturating_sub);
+        self.adjust_replica_counts(replica_brokers(&topic.partitions), usize::saturating_sub);
         // Queued moves may have been waiting for this topic's replicas to catch up.
-        self.go_on_moving();
+        self.advance_moves();
         if self.feature_level >= GROUPS_LEVEL {
             let epochs = topic
                 .partitions
                 .iter()
                 .map(|partition| partition.leader_epoch);
-            let last = epochs.max().unwrap_or_default().0.min(NUMBER_MAX / 2);
+            let last = epochs.max().unwrap_or_default().0.min(COUNTER_MAX / 2);
             self.first_leader_epoch = self.first_leader_epoch.max(LeaderEpoch(last + 1));
         }
         let replicas = topic
@@ -262,32 +263,36 @@ impl Image {
             .flat_map(|partition| &partition.replicas);
         let brokers: BTreeSet<BrokerId> = replicas.copied().collect();
         let partitions = topic.partitions.len() as u32;
-        let tombstone = Tombstone {
+        let deleted = DeletedTopic {
             name,
             partitions,
             brokers,
             tiered: delete.tiered || !heads.is_empty(),
             heads,
         };
-        self.tombstones.insert(id, tombstone);
-        self.drop_confirmed(id);
+        self.deleted_topics.insert(id, deleted);
+        self.drop_if_confirmed(id);
         Ok(Applied::TopicDeleted { id, partitions })
     }
 
-    fn check_new_tombstone(&self, heads: usize) -> Result<(), Refused> {
-        if self.tombstones.len() >= TOMBSTONES_MAX {
-            return Err(Refused::LimitExceeded {
+    fn check_deleted_topic_limits(&self, heads: usize) -> Result<(), Rejected> {
+        if self.deleted_topics.len() >= DELETED_TOPICS_MAX {
+            return Err(Rejected::LimitExceeded {
                 what: "topics whose deletion is still in progress",
-                limit: TOMBSTONES_MAX as u64,
+                limit: DELETED_TOPICS_MAX as u64,
                 remedy: "bring back the brokers that hold replicas of them, and the tier",
             });
         }
         // A topic without heads adds nothing, so skip the sum.
-        let present = || self.tombstones.values().map(|gone| gone.heads.len());
-        if heads > 0 && present().sum::<usize>() + heads > TOMBSTONE_HEADS_MAX {
-            return Err(Refused::LimitExceeded {
+        let head_counts = || {
+            self.deleted_topics
+                .values()
+                .map(|deleted| deleted.heads.len())
+        };
+        if heads > 0 && head_counts().sum::<usize>() + heads > DELETED_TOPIC_HEADS_MAX {
+            return Err(Rejected::LimitExceeded {
                 what: "partitions of deleted topics that are in the tier",
-                limit: TOMBSTONE_HEADS_MAX as u64,
+                limit: DELETED_TOPIC_HEADS_MAX as u64,
                 remedy: "restore access to the object store, so that their objects can be deleted",
             });
         }
@@ -304,27 +309,27 @@ impl Image {
     }
 
     pub(super) fn confirm_topic_deleted(&mut self, id: TopicId, broker: BrokerId) -> Applied {
-        let Some(tombstone) = self.tombstones.get_mut(&id) else {
-            return Applied::Nothing;
+        let Some(deleted) = self.deleted_topics.get_mut(&id) else {
+            return Applied::NoChange;
         };
-        if !tombstone.brokers.remove(&broker) {
-            return Applied::Nothing;
+        if !deleted.brokers.remove(&broker) {
+            return Applied::NoChange;
         }
-        self.drop_confirmed(id)
+        self.drop_if_confirmed(id)
     }
 
     /// Drops the deleted-topic marker once all brokers and the tier have confirmed.
-    pub(super) fn drop_confirmed(&mut self, id: TopicId) -> Applied {
-        let is_gone = |tombstone: &Tombstone| tombstone.brokers.is_empty() && !tombstone.tiered;
-        let last = self.tombstones.get(&id).is_some_and(is_gone);
+    pub(super) fn drop_if_confirmed(&mut self, id: TopicId) -> Applied {
+        let is_confirmed = |deleted: &DeletedTopic| deleted.brokers.is_empty() && !deleted.tiered;
+        let last = self.deleted_topics.get(&id).is_some_and(is_confirmed);
         if last {
-            self.tombstones.remove(&id);
+            self.deleted_topics.remove(&id);
         }
         Applied::TopicDeletionConfirmed { last }
     }
 }
 
-fn check_partition_count(partitions: u32) -> Result<(), Refused> {
+fn check_partition_count(partitions: u32) -> Result<(), Rejected> {
     if (1..=TOPIC_PARTITIONS_MAX).contains(&partitions) {
         return Ok(());
     }

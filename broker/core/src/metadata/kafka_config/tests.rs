@@ -1,7 +1,7 @@
 use super::*;
 use crate::metadata::{KAFKA_LEVEL, Retention};
 
-fn with(values: &[(&str, &str)]) -> TopicConfig {
+fn config_with(values: &[(&str, &str)]) -> TopicConfig {
     let mut config = TopicConfig::default();
     for (name, value) in values {
         config.set_kafka(name, value).unwrap();
@@ -10,7 +10,7 @@ fn with(values: &[(&str, &str)]) -> TopicConfig {
 }
 
 fn effective(name: &str, value: &str) -> EffectiveConfig {
-    with(&[(name, value)]).effective(&EffectiveConfig::default())
+    config_with(&[(name, value)]).effective(&EffectiveConfig::default())
 }
 
 #[test]
@@ -36,12 +36,12 @@ fn every_accepted_value_is_kept_and_leaves_valid_native_settings() {
 
 #[test]
 fn clamping_never_shortens_retention() {
-    let kept = |name, value| effective(name, value).kept();
-    assert_eq!(kept("retention.ms", "0").0, Some(1));
-    assert_eq!(kept("retention.ms", "3153600000001").0, None);
-    assert_eq!(kept("retention.bytes", "0").1, Some(1));
-    assert_eq!(kept("retention.bytes", "-7").1, None);
-    assert_eq!(kept("cleanup.policy", ""), (None, None));
+    let limits = |name, value| effective(name, value).retention_limits();
+    assert_eq!(limits("retention.ms", "0").0, Some(1));
+    assert_eq!(limits("retention.ms", "3153600000001").0, None);
+    assert_eq!(limits("retention.bytes", "0").1, Some(1));
+    assert_eq!(limits("retention.bytes", "-7").1, None);
+    assert_eq!(limits("cleanup.policy", ""), (None, None));
     let local = effective("local.retention.ms", "3153600000001").local_retention_ms;
     assert_eq!(local, Retention::Unbounded);
 }
@@ -55,7 +55,7 @@ fn a_topic_that_disables_copying_uploads_nothing() {
 #[test]
 fn only_values_that_older_brokers_reject_need_the_new_feature_level() {
     let level = |name, value| {
-        let mut config = with(&[(name, value)]);
+        let mut config = config_with(&[(name, value)]);
         config.drop_redundant_kafka_values();
         config.feature_level()
     };

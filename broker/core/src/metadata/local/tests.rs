@@ -14,7 +14,7 @@ use crate::metadata::log::{FRAME_HEADER_BYTES, LOG, LOG_NEW, MARK, REMEDY, push_
 use crate::metadata::testing::{
     allocate, create, form, init_producer, level_1, level_2, register, registration, topic_id,
 };
-use crate::metadata::tier::{CommitTierHeads, JudgedHeads, TierHead, TierHeadCommit};
+use crate::metadata::tier::{CommitTierHeads, TierHead, TierHeadCommit, TierHeadResults};
 use crate::metadata::wire::encode_image;
 
 const SEEDS_PER_IMAGE: u64 = 4;
@@ -37,7 +37,7 @@ fn commands(topics: u128) -> Vec<Command> {
     commands
 }
 
-fn filled(disk: &SimDisk, topics: u128) -> LocalBackend {
+fn populated(disk: &SimDisk, topics: u128) -> LocalBackend {
     let mut backend = open(disk).unwrap();
     for command in commands(topics) {
         backend.propose(command).unwrap();
@@ -50,7 +50,7 @@ fn log(disk: &SimDisk) -> Vec<u8> {
 }
 
 /// Asserts that opening fails with an error that names the file.
-fn refuses(disk: &SimDisk, file: &str) -> String {
+fn assert_open_fails(disk: &SimDisk, file: &str) -> String {
     let before = disk.files();
     let error = open(disk).unwrap_err();
     let MetadataError::Damaged { path, .. } = &error else {
@@ -62,28 +62,28 @@ fn refuses(disk: &SimDisk, file: &str) -> String {
 }
 
 /// Asserts that this open and the next both yield exactly this image.
-fn finds(disk: &SimDisk, image: &Image) -> MetadataReport {
+fn assert_recovers(disk: &SimDisk, image: &Image) -> MetadataReport {
     let backend = open(disk).unwrap();
     assert_eq!(backend.image().as_ref(), image);
     let report = *backend.report();
     let again = open(disk).unwrap();
     assert_eq!(again.image().as_ref(), image);
-    let quiet = MetadataReport {
+    let clean_report = MetadataReport {
         replayed: again.report().replayed,
         ..MetadataReport::default()
     };
-    assert_eq!(again.report(), &quiet, "the repair is durable");
+    assert_eq!(again.report(), &clean_report, "the repair is durable");
     report
 }
 
 #[test]
-fn what_was_accepted_is_there_after_a_restart() {
+fn accepted_commands_survive_a_restart() {
     let disk = SimDisk::new(1);
     let backend = open(&disk).unwrap();
     assert!(backend.report().created);
     drop(backend);
-    let image = filled(&disk, 3).image().clone();
-    let report = finds(&disk.crash(Survival::Nothing), &image);
+    let image = populated(&disk, 3).image().clone();
+    let report = assert_recovers(&disk.crash(Survival::Nothing), &image);
     assert_eq!(
         report,
         MetadataReport {
@@ -94,36 +94,36 @@ fn what_was_accepted_is_there_after_a_restart() {
 }
 
 #[test]
-fn what_is_refused_or_changes_nothing_is_not_recorded() {
+fn rejected_and_no_op_commands_are_not_recorded() {
     let disk = SimDisk::new(1);
-    let mut backend = filled(&disk, 1);
+    let mut backend = populated(&disk, 1);
     let before = log(&disk);
-    assert_eq!(backend.propose(form()).unwrap(), Applied::Nothing);
-    let refused = backend
+    assert_eq!(backend.propose(form()).unwrap(), Applied::NoChange);
+    let rejected = backend
         .propose(Command::CreateTopic(create("t1", 9, 1)))
         .unwrap_err();
     assert!(matches!(
-        refused,
-        MetadataError::Refused(Refused::TopicExists { .. })
+        rejected,
+        MetadataError::Rejected(Rejected::TopicExists { .. })
     ));
     assert_eq!(log(&disk), before);
 }
 
 #[test]
-fn commands_proposed_together_are_judged_one_by_one() {
+fn commands_proposed_together_are_validated_separately() {
     let disk = SimDisk::new(1);
     let mut backend = open(&disk).unwrap();
     let twice = [commands(2), vec![Command::CreateTopic(create("t1", 9, 1))]].concat();
     let before = disk.ops();
-    let answers = backend.propose_all(&twice).unwrap();
+    let responses = backend.propose_all(&twice).unwrap();
     assert_eq!(
         disk.ops() - before,
         4,
         "one write and one sync of the log, and of the mark"
     );
-    let accepted: Vec<_> = answers.iter().map(Result::is_ok).collect();
+    let accepted: Vec<_> = responses.iter().map(Result::is_ok).collect();
     assert_eq!(accepted, [true, true, true, true, true, false]);
-    finds(&disk.crash(Survival::Nothing), backend.image());
+    assert_recovers(&disk.crash(Survival::Nothing), backend.image());
 }
 
 /// Runs commands with a power failure after every call. The recovered state must be a prefix of the
@@ -152,7 +152,7 @@ fn survives_power_loss_at_every_call(topics: u128, compact_bytes: u64) -> usize 
                     prefixes[revision],
                     "{survival:?}"
                 );
-                finds(&crashed, opened.image());
+                assert_recovers(&crashed, opened.image());
             }
         }
     };
@@ -183,7 +183,7 @@ fn power_loss_at_any_call_of_a_compaction_loses_nothing_that_was_acknowledged() 
 #[test]
 fn power_loss_during_recovery_loses_nothing_either() {
     let disk = SimDisk::new(3);
-    let image = filled(&disk, 2).image().clone();
+    let image = populated(&disk, 2).image().clone();
     let torn = [log(&disk), vec![9; 100]].concat();
     disk.put(Path::new(LOG), &torn);
     disk.record_snapshots();
@@ -201,7 +201,7 @@ fn power_loss_during_recovery_loses_nothing_either() {
 }
 
 #[test]
-fn metadata_of_level_1_goes_on_and_is_raised() {
+fn level_1_metadata_is_usable_and_can_be_raised() {
     let disk = SimDisk::new(1);
     let mut backend = LocalBackend::create_with(Arc::new(disk.clone()), level_1()).unwrap();
     backend.propose(register(1, &[2, 3])).unwrap();
@@ -213,9 +213,9 @@ fn metadata_of_level_1_goes_on_and_is_raised() {
     let error = backend.propose(tiered.clone()).unwrap_err();
     assert!(matches!(
         error,
-        MetadataError::Refused(Refused::FeatureLevel {
+        MetadataError::Rejected(Rejected::FeatureLevel {
             needed: 2,
-            present: 1
+            current: 1
         })
     ));
     backend
@@ -223,17 +223,17 @@ fn metadata_of_level_1_goes_on_and_is_raised() {
         .unwrap();
     backend.propose(tiered).unwrap();
     assert_eq!(backend.image().feature_level(), 2);
-    finds(&disk.crash(Survival::Nothing), backend.image());
+    assert_recovers(&disk.crash(Survival::Nothing), backend.image());
 }
 
 #[test]
-fn what_a_lower_level_does_not_keep_is_left_out_until_the_level_is_raised() {
+fn fields_of_a_higher_level_are_dropped_until_the_level_is_raised() {
     let disk = SimDisk::new(1);
     let mut backend = LocalBackend::create_with(Arc::new(disk.clone()), level_2()).unwrap();
     let mut register = registration(1, &[3, 4]);
     let address = "broker-1.example.com:7650".to_owned();
     register.addresses.insert("client".to_owned(), address);
-    let kept = |backend: &LocalBackend| {
+    let has_address = |backend: &LocalBackend| {
         let addresses = &backend.image().broker(BrokerId(1)).unwrap().addresses;
         addresses.get("client").is_some()
     };
@@ -242,24 +242,30 @@ fn what_a_lower_level_does_not_keep_is_left_out_until_the_level_is_raised() {
     };
     let registered = backend.propose(register.clone()).unwrap();
     let named = backend.propose(init.clone()).unwrap();
-    assert_eq!((kept(&backend), named.last_used_ms), (false, 0));
-    finds(&disk.crash(Survival::Nothing), backend.image());
+    assert_eq!((has_address(&backend), named.last_used_ms), (false, 0));
+    assert_recovers(&disk.crash(Survival::Nothing), backend.image());
 
     let raise = Command::RaiseFeatureLevel { level: 3 };
     backend.propose(raise).unwrap();
     let again = backend.propose(register).unwrap();
-    assert_eq!((again.epoch, again.led), (registered.epoch, vec![]));
+    assert_eq!(
+        (again.epoch, again.led_partitions),
+        (registered.epoch, vec![])
+    );
     let named = backend.propose(init.clone()).unwrap();
-    assert_eq!((kept(&backend), named.last_used_ms), (true, init.time_ms));
-    finds(&disk.crash(Survival::Nothing), backend.image());
+    assert_eq!(
+        (has_address(&backend), named.last_used_ms),
+        (true, init.time_ms)
+    );
+    assert_recovers(&disk.crash(Survival::Nothing), backend.image());
 }
 
 #[test]
-fn heads_that_are_all_refused_are_not_recorded() {
+fn heads_that_are_all_rejected_are_not_recorded() {
     let disk = SimDisk::new(1);
-    let mut backend = filled(&disk, 1);
+    let mut backend = populated(&disk, 1);
     let before = log(&disk);
-    let refused = TierHeadCommit {
+    let rejected = TierHeadCommit {
         partition: topic_id(9).partition(PartitionIdx(0)),
         parent: None,
         head: TierHead {
@@ -275,26 +281,26 @@ fn heads_that_are_all_refused_are_not_recorded() {
             heads,
         })
     };
-    let judged = backend.propose(commit(vec![refused])).unwrap();
+    let results = backend.propose(commit(vec![rejected])).unwrap();
     assert!(
-        matches!(judged, Applied::TierHeads(JudgedHeads { committed, .. }) if committed.is_empty())
+        matches!(results, Applied::TierHeads(TierHeadResults { committed, .. }) if committed.is_empty())
     );
     assert_eq!(log(&disk), before);
-    let mut good = refused;
+    let mut good = rejected;
     good.partition = topic_id(1).partition(PartitionIdx(0));
     good.head.leader_epoch = LeaderEpoch(1);
-    backend.propose(commit(vec![refused, good])).unwrap();
-    finds(&disk.crash(Survival::Nothing), backend.image());
+    backend.propose(commit(vec![rejected, good])).unwrap();
+    assert_recovers(&disk.crash(Survival::Nothing), backend.image());
 }
 
 #[test]
-fn new_metadata_begins_with_the_image_that_it_is_given_and_never_over_other_metadata() {
+fn new_metadata_starts_with_the_given_image_and_never_overwrites() {
     let disk = SimDisk::new(1);
     let image = level_1();
     let backend = LocalBackend::create_with(Arc::new(disk.clone()), image.clone()).unwrap();
     assert!(backend.report().created);
     drop(backend);
-    finds(&disk.crash(Survival::Nothing), &image);
+    assert_recovers(&disk.crash(Survival::Nothing), &image);
     let before = disk.files();
     let error = LocalBackend::create_with(Arc::new(disk.clone()), Image::default()).unwrap_err();
     let message = "metadata/log already exists; give an empty data directory";
@@ -303,67 +309,67 @@ fn new_metadata_begins_with_the_image_that_it_is_given_and_never_over_other_meta
 }
 
 #[test]
-fn power_loss_while_a_restored_directory_gets_its_metadata_leaves_all_of_it_or_a_refusal() {
+fn power_loss_while_creating_restored_metadata_leaves_all_of_it_or_an_error() {
     let disk = SimDisk::new(7);
     disk.create_dir_all(Path::new("topics")).unwrap();
     disk.sync_dir(Path::new("")).unwrap();
     disk.record_snapshots();
     let image = level_1();
     drop(LocalBackend::create_with(Arc::new(disk.clone()), image.clone()).unwrap());
-    let (mut whole, mut refused) = (0, 0);
+    let (mut complete, mut rejected) = (0, 0);
     for step in disk.take_snapshots() {
         let survivals = (0..SEEDS_PER_IMAGE).map(Survival::Seeded);
         for survival in survivals.chain([Survival::Nothing, Survival::Everything]) {
             match open(&step.crash(survival)) {
                 Ok(backend) => {
                     assert_eq!(backend.image().as_ref(), &image, "{survival:?}");
-                    whole += 1;
+                    complete += 1;
                 }
                 Err(error) => {
                     assert!(matches!(error, MetadataError::Damaged { .. }), "{error}");
-                    refused += 1;
+                    rejected += 1;
                 }
             }
         }
     }
-    assert!(whole > 10 && refused > 10, "{whole} {refused}");
-    finds(&disk.crash(Survival::Nothing), &image);
+    assert!(complete > 10 && rejected > 10, "{complete} {rejected}");
+    assert_recovers(&disk.crash(Survival::Nothing), &image);
 }
 
 #[test]
-fn a_flipped_bit_anywhere_below_the_mark_refuses_to_start() {
+fn a_flipped_bit_below_the_mark_prevents_startup() {
     let disk = SimDisk::new(1);
-    drop(filled(&disk, 2));
+    drop(populated(&disk, 2));
     let len = log(&disk).len() as u64;
     for byte in 0..len {
         let damaged = disk.snapshot();
         damaged.corrupt(Path::new(LOG), byte, (byte % 8) as u8);
-        let message = refuses(&damaged, LOG);
+        let message = assert_open_fails(&damaged, LOG);
         assert!(message.contains("restore the data directory"), "{message}");
     }
 }
 
 #[test]
-fn a_log_cut_anywhere_below_the_mark_refuses_to_start() {
+fn a_log_truncated_below_the_mark_prevents_startup() {
     let disk = SimDisk::new(1);
-    drop(filled(&disk, 2));
+    drop(populated(&disk, 2));
     for len in 0..log(&disk).len() as u64 {
         let damaged = disk.snapshot();
         damaged.truncate(Path::new(LOG), len);
-        refuses(&damaged, LOG);
+        assert_open_fails(&damaged, LOG);
     }
     disk.remove_file(Path::new(LOG)).unwrap();
-    let message = refuses(&disk, LOG);
+    let message = assert_open_fails(&disk, LOG);
     assert!(message.starts_with("metadata/log is damaged at byte 0: the file is missing"));
 }
 
 #[test]
-fn the_error_says_where_the_damage_begins() {
+fn the_error_reports_where_the_damage_starts() {
     let disk = SimDisk::new(1);
-    drop(filled(&disk, 0));
+    drop(populated(&disk, 0));
     let last = log(&disk).len() as u64 - 1;
     disk.corrupt(Path::new(LOG), last, 0);
-    let message = refuses(&disk, LOG);
+    let message = assert_open_fails(&disk, LOG);
     let bytes = log(&disk);
     let message_bytes = encode_command(&register(1, &[1, 2])).len();
     let frame = bytes.len() - FRAME_HEADER_BYTES - message_bytes;
@@ -375,13 +381,13 @@ fn the_error_says_where_the_damage_begins() {
 #[test]
 fn damage_to_one_slot_of_the_mark_changes_nothing() {
     let disk = SimDisk::new(1);
-    let image = filled(&disk, 2).image().clone();
+    let image = populated(&disk, 2).image().clone();
     let mark = disk.read(Path::new(MARK)).unwrap();
     let mut lost = 0;
     for byte in 0..mark.len() as u64 {
         let damaged = disk.snapshot();
         damaged.corrupt(Path::new(MARK), byte, (byte % 8) as u8);
-        lost += u64::from(finds(&damaged, &image).mark_slot_lost);
+        lost += u64::from(assert_recovers(&damaged, &image).mark_slot_lost);
     }
     assert_eq!(lost, 80, "each byte of both slots counts");
     // A crash during a slot write leaves that slot torn.
@@ -389,32 +395,32 @@ fn damage_to_one_slot_of_the_mark_changes_nothing() {
         let damaged = disk.snapshot();
         damaged.truncate(Path::new(MARK), len);
         match len {
-            0..40 => drop(refuses(&damaged, MARK)),
-            _ => assert!(finds(&damaged, &image).mark_slot_lost),
+            0..40 => drop(assert_open_fails(&damaged, MARK)),
+            _ => assert!(assert_recovers(&damaged, &image).mark_slot_lost),
         }
     }
     disk.remove_file(Path::new(MARK)).unwrap();
-    refuses(&disk, MARK);
+    assert_open_fails(&disk, MARK);
 }
 
 #[test]
-fn metadata_that_vanished_as_a_whole_refuses_to_start() {
-    for left in ["topics", "marks"] {
+fn missing_metadata_next_to_data_prevents_startup() {
+    for remaining_dir in ["topics", "marks"] {
         let disk = SimDisk::new(1);
-        disk.create_dir_all(Path::new(left)).unwrap();
-        let error = refuses(&disk, LOG);
+        disk.create_dir_all(Path::new(remaining_dir)).unwrap();
+        let error = assert_open_fails(&disk, LOG);
         let expected = format!(
-            "metadata/log is damaged at byte 0: the file is missing, but {left} is there; {REMEDY}"
+            "metadata/log is damaged at byte 0: the file is missing, but {remaining_dir} is there; {REMEDY}"
         );
         assert_eq!(error, expected);
     }
 }
 
 #[test]
-fn a_torn_write_above_the_mark_is_cut_with_a_report() {
+fn a_torn_write_above_the_mark_is_truncated_and_reported() {
     let disk = SimDisk::new(1);
-    let image = filled(&disk, 1).image().clone();
-    let whole = log(&disk);
+    let image = populated(&disk, 1).image().clone();
+    let intact = log(&disk);
     let mut next = Vec::new();
     let message = encode_command(&allocate(7));
     push_frame(&mut next, image.next_revision().0, &message);
@@ -422,39 +428,39 @@ fn a_torn_write_above_the_mark_is_cut_with_a_report() {
         let torn = disk.snapshot();
         torn.put(
             Path::new(LOG),
-            &[&whole[..], &next[..len], &[0; 3]].concat(),
+            &[&intact[..], &next[..len], &[0; 3]].concat(),
         );
-        let report = finds(&torn, &image);
-        assert_eq!(report.cut_bytes, len as u64 + 3);
+        let report = assert_recovers(&torn, &image);
+        assert_eq!(report.truncated_bytes, len as u64 + 3);
         let nonzero = next[..len].iter().filter(|byte| **byte != 0).count();
-        assert_eq!(report.cut_nonzero_bytes, nonzero as u64);
-        assert_eq!(log(&torn), whole);
+        assert_eq!(report.truncated_nonzero_bytes, nonzero as u64);
+        assert_eq!(log(&torn), intact);
     }
     for byte in 0..next.len() {
         let flipped = disk.snapshot();
         let mut tail = next.clone();
         tail[byte] ^= 1 << (byte % 8);
-        flipped.put(Path::new(LOG), &[&whole[..], &tail[..]].concat());
-        finds(&flipped, &image);
+        flipped.put(Path::new(LOG), &[&intact[..], &tail[..]].concat());
+        assert_recovers(&flipped, &image);
     }
     // A complete but unacknowledged entry may be kept.
-    disk.put(Path::new(LOG), &[whole, next].concat());
+    disk.put(Path::new(LOG), &[intact, next].concat());
     let mut with_next = Image::clone(&image);
     with_next.apply(&allocate(7)).unwrap();
-    finds(&disk, &with_next);
+    assert_recovers(&disk, &with_next);
 }
 
 #[test]
-fn a_newer_version_stops_with_an_error_and_is_not_cut() {
+fn a_newer_version_is_an_error_and_is_not_truncated() {
     #[derive(Clone, PartialEq, prost::Message)]
-    struct LaterEnvelope {
+    struct FutureEnvelope {
         #[prost(uint32, tag = "1")]
         feature_level: u32,
     }
     let disk = SimDisk::new(1);
-    let image = filled(&disk, 1).image().clone();
+    let image = populated(&disk, 1).image().clone();
     let mut bytes = log(&disk);
-    let message = LaterEnvelope { feature_level: 9 }.encode_to_vec();
+    let message = FutureEnvelope { feature_level: 9 }.encode_to_vec();
     push_frame(&mut bytes, image.next_revision().0, &message);
     disk.put(Path::new(LOG), &bytes);
     let expected = "metadata/log was written by a newer version: feature level 9, this one knows \
@@ -464,9 +470,9 @@ fn a_newer_version_stops_with_an_error_and_is_not_cut() {
 }
 
 #[test]
-fn a_full_disk_refuses_and_the_next_command_is_accepted_once_there_is_space() {
+fn a_full_disk_rejects_commands_until_there_is_space() {
     let disk = SimDisk::new(1);
-    let mut backend = filled(&disk, 1);
+    let mut backend = populated(&disk, 1);
     let before = backend.image().clone();
     let fault = disk.inject(Fault::once(SimOp::Write).on_path(LOG).full());
     let command = Command::CreateTopic(create("t2", 2, 3));
@@ -475,14 +481,14 @@ fn a_full_disk_refuses_and_the_next_command_is_accepted_once_there_is_space() {
     assert_eq!(disk.trigger_count(fault), 1);
     assert_eq!(backend.image(), &before);
     backend.propose(command).unwrap();
-    finds(&disk.crash(Survival::Nothing), backend.image());
+    assert_recovers(&disk.crash(Survival::Nothing), backend.image());
 }
 
 #[test]
 fn after_a_failed_sync_nothing_more_is_accepted() {
     for path in [LOG, MARK] {
         let disk = SimDisk::new(1);
-        let mut backend = filled(&disk, 1);
+        let mut backend = populated(&disk, 1);
         let before = backend.image().clone();
         let fault = disk.inject(Fault::once(SimOp::Sync).on_path(path));
         let command = Command::CreateTopic(create("t2", 2, 3));
@@ -506,14 +512,14 @@ fn after_a_failed_sync_nothing_more_is_accepted() {
 #[test]
 fn compaction_keeps_the_image_and_waits_while_the_disk_is_full() {
     let disk = SimDisk::new(1);
-    drop(filled(&disk, 3));
+    drop(populated(&disk, 3));
     // Reopen, because fault injection knows a newly created log by its temporary name.
     let mut backend = open(&disk).unwrap();
     backend.log.compact_bytes = 0;
     let fault = disk.inject(Fault::once(SimOp::Write).on_path(LOG_NEW).full());
     backend.propose(allocate(1)).unwrap();
     assert_eq!((disk.trigger_count(fault), backend.log.generation), (1, 1));
-    finds(&disk.crash(Survival::Nothing), backend.image());
+    assert_recovers(&disk.crash(Survival::Nothing), backend.image());
 
     let long = log(&disk).len();
     backend.log.compact_bytes = 0;
@@ -521,15 +527,15 @@ fn compaction_keeps_the_image_and_waits_while_the_disk_is_full() {
     assert_eq!(backend.log.generation, 2);
     assert!(log(&disk).len() < long);
     backend.propose(allocate(1)).unwrap();
-    let report = finds(&disk.crash(Survival::Nothing), backend.image());
+    let report = assert_recovers(&disk.crash(Survival::Nothing), backend.image());
     assert_eq!(report.replayed, 1);
 }
 
 #[test]
-fn a_compaction_that_fails_takes_nothing_back_but_ends_the_backend() {
+fn a_failed_compaction_loses_nothing_but_stops_the_backend() {
     for op in [SimOp::Sync, SimOp::Rename, SimOp::SyncDir] {
         let disk = SimDisk::new(1);
-        drop(filled(&disk, 3));
+        drop(populated(&disk, 3));
         // Reopen, because fault injection knows a newly created log by its temporary name.
         let mut backend = open(&disk).unwrap();
         backend.log.compact_bytes = 0;
@@ -543,7 +549,7 @@ fn a_compaction_that_fails_takes_nothing_back_but_ends_the_backend() {
         let more = backend.propose(allocate(1));
         assert!(matches!(more, Err(MetadataError::Failed)));
         for survival in [Survival::Nothing, Survival::Everything] {
-            finds(&disk.crash(survival), backend.image());
+            assert_recovers(&disk.crash(survival), backend.image());
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use headwater_log::{crc32c, crc32c_append};
 
-use crate::limits::{IMAGE_BYTES_MAX, QUORUM_ENTRY_BYTES_MORE};
+use crate::limits::{IMAGE_BYTES_MAX, QUORUM_ENTRY_OVERHEAD_BYTES};
 
 /// Size of a frame header: message length (u32), CRC-32C (u32) of the rest of the frame, and number
 /// (u64). Little-endian.
@@ -15,7 +15,7 @@ const MAGIC: &[u8; 8] = b"HWMETALG";
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Format {
     /// A standalone broker's log. A frame's number is the image's revision after it.
-    Alone = 1,
+    Standalone = 1,
     /// One broker's copy of the Raft log. A frame's number is its Raft index.
     Quorum = 2,
 }
@@ -24,8 +24,8 @@ impl Format {
     /// The newest format that this build can read.
     pub(super) const NEWEST: Format = Format::Quorum;
 
-    pub(super) fn of(version: u32) -> Option<Format> {
-        [Format::Alone, Format::Quorum]
+    pub(super) fn from_version(version: u32) -> Option<Format> {
+        [Format::Standalone, Format::Quorum]
             .into_iter()
             .find(|format| *format as u32 == version)
     }
@@ -58,15 +58,15 @@ pub(super) fn read_frame(
     bytes: &[u8],
     message_bytes_max: usize,
 ) -> Result<Frame<'_>, &'static str> {
-    let cut = "a frame is cut short";
-    let (len, rest) = bytes.split_first_chunk::<4>().ok_or(cut)?;
-    let (crc, rest) = rest.split_first_chunk::<4>().ok_or(cut)?;
-    let (number, rest) = rest.split_first_chunk::<8>().ok_or(cut)?;
+    let truncated = "a frame is cut short";
+    let (len, rest) = bytes.split_first_chunk::<4>().ok_or(truncated)?;
+    let (crc, rest) = rest.split_first_chunk::<4>().ok_or(truncated)?;
+    let (number, rest) = rest.split_first_chunk::<8>().ok_or(truncated)?;
     let len = u32::from_le_bytes(*len);
     if len == 0 || len as usize > message_bytes_max {
         return Err("a frame's length is out of bounds");
     }
-    let message = rest.get(..len as usize).ok_or(cut)?;
+    let message = rest.get(..len as usize).ok_or(truncated)?;
     let number = u64::from_le_bytes(*number);
     if frame_crc(len, number, message) != u32::from_le_bytes(*crc) {
         return Err("a frame's CRC-32C differs");
@@ -88,7 +88,7 @@ pub(super) fn new_log(format: Format, generation: u64, number: u64, snapshot: &[
     bytes.extend(generation.to_le_bytes());
     bytes.extend(crc32c(&bytes).to_le_bytes());
     assert!(
-        snapshot.len() <= IMAGE_BYTES_MAX + QUORUM_ENTRY_BYTES_MORE,
+        snapshot.len() <= IMAGE_BYTES_MAX + QUORUM_ENTRY_OVERHEAD_BYTES,
         "the limits on an image's parts bound its size"
     );
     push_frame(&mut bytes, number, snapshot);
@@ -97,12 +97,14 @@ pub(super) fn new_log(format: Format, generation: u64, number: u64, snapshot: &[
 
 /// Reads a log's header and returns its format version and generation.
 pub(super) fn read_header(bytes: &[u8]) -> Result<(u32, u64), &'static str> {
-    let cut = "the header is cut short";
-    let (covered, rest) = bytes.split_at_checked(FILE_HEADER_BYTES - 4).ok_or(cut)?;
-    let crc = rest.first_chunk::<4>().ok_or(cut)?;
-    let (magic, rest) = covered.split_first_chunk::<8>().ok_or(cut)?;
-    let (version, rest) = rest.split_first_chunk::<4>().ok_or(cut)?;
-    let generation = rest.first_chunk::<8>().ok_or(cut)?;
+    let truncated = "the header is cut short";
+    let (covered, rest) = bytes
+        .split_at_checked(FILE_HEADER_BYTES - 4)
+        .ok_or(truncated)?;
+    let crc = rest.first_chunk::<4>().ok_or(truncated)?;
+    let (magic, rest) = covered.split_first_chunk::<8>().ok_or(truncated)?;
+    let (version, rest) = rest.split_first_chunk::<4>().ok_or(truncated)?;
+    let generation = rest.first_chunk::<8>().ok_or(truncated)?;
     if magic != MAGIC {
         return Err("it does not begin as a metadata log does");
     }

@@ -17,7 +17,7 @@ const MAGIC: &[u8; 8] = b"HWMETAMK";
 
 /// States that a log is durable up to `end`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Mark {
+pub(crate) struct SyncMark {
     /// Incremented on every write. The lowest bit selects the slot.
     sequence: u64,
     /// Generation of the log that the mark applies to.
@@ -32,7 +32,7 @@ pub(crate) enum MarkState {
     None,
     /// The newest readable slot.
     Some {
-        mark: Mark,
+        mark: SyncMark,
         /// The other slot cannot be read.
         slot_lost: bool,
     },
@@ -41,7 +41,7 @@ pub(crate) enum MarkState {
 pub(crate) struct MarkFile {
     file: Arc<dyn DiskFile>,
     path: &'static Path,
-    mark: Mark,
+    mark: SyncMark,
 }
 
 impl MarkFile {
@@ -64,7 +64,7 @@ impl MarkFile {
         }
         let newest = slots.iter().flatten().max_by_key(|(_, mark)| mark.sequence);
         let Some(&(version, mark)) = newest else {
-            let mark = Mark {
+            let mark = SyncMark {
                 sequence: 0,
                 generation: 0,
                 end: 0,
@@ -87,19 +87,19 @@ impl MarkFile {
     }
 
     /// Returns the current mark.
-    pub(crate) fn mark(&self) -> Mark {
+    pub(crate) fn mark(&self) -> SyncMark {
         self.mark
     }
 
     /// Durably writes a new mark to the slot that does not hold the current one.
     pub(crate) fn write(&mut self, generation: u64, end: u64) -> Result<(), MetadataError> {
-        let mark = Mark {
+        let mark = SyncMark {
             sequence: self.mark.sequence + 1,
             generation,
             end,
         };
         let position = (mark.sequence % 2) * SLOT_SPACING_BYTES;
-        let written = self.file.write_at(&[&slot(mark)], position);
+        let written = self.file.write_at(&[&encode_slot(mark)], position);
         written.map_err(MetadataError::io("write", self.path))?;
         self.file
             .sync()
@@ -115,7 +115,7 @@ impl MarkFile {
     }
 }
 
-fn slot(mark: Mark) -> Vec<u8> {
+fn encode_slot(mark: SyncMark) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(SLOT_BYTES);
     bytes.extend(MAGIC);
     bytes.extend(FORMAT_VERSION.to_le_bytes());
@@ -127,7 +127,7 @@ fn slot(mark: Mark) -> Vec<u8> {
 }
 
 /// Decodes a slot into its format version and mark, if the checksum is valid.
-fn read_slot(bytes: &[u8]) -> Option<(u32, Mark)> {
+fn read_slot(bytes: &[u8]) -> Option<(u32, SyncMark)> {
     let (covered, crc) = bytes.split_last_chunk::<4>()?;
     let (magic, rest) = covered.split_first_chunk::<8>()?;
     let (version, rest) = rest.split_first_chunk::<4>()?;
@@ -135,7 +135,7 @@ fn read_slot(bytes: &[u8]) -> Option<(u32, Mark)> {
     let (generation, rest) = rest.split_first_chunk::<8>()?;
     let end = rest.first_chunk::<8>()?;
     let valid = magic == MAGIC && crc32c(covered) == u32::from_le_bytes(*crc);
-    let mark = Mark {
+    let mark = SyncMark {
         sequence: u64::from_le_bytes(*sequence),
         generation: u64::from_le_bytes(*generation),
         end: u64::from_le_bytes(*end),

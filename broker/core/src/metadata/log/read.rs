@@ -1,7 +1,7 @@
 //! Parses and validates a metadata log.
 
 use super::frame::{FILE_HEADER_BYTES, Format, Frame, read_frame, read_header};
-use crate::limits::{COMMAND_BYTES_MAX, IMAGE_BYTES_MAX, QUORUM_ENTRY_BYTES_MORE};
+use crate::limits::{COMMAND_BYTES_MAX, IMAGE_BYTES_MAX, QUORUM_ENTRY_OVERHEAD_BYTES};
 use crate::metadata::error::MetadataError;
 
 /// Path of the log, relative to the data directory.
@@ -55,28 +55,31 @@ pub(crate) fn newer(what: &'static str, found: u64, known: u64) -> MetadataError
 }
 
 /// The part of a log that the sync mark covers.
-pub(super) struct Marked {
+pub(super) struct SyncedPrefix {
     pub(super) generation: u64,
     pub(super) end: u64,
 }
 
 /// Parses a whole log. Everything below the sync mark must be valid. Above it, the first invalid
 /// frame ends the log.
-pub(super) fn read<'a>(bytes: &'a [u8], marked: &Marked) -> Result<Contents<'a>, MetadataError> {
-    let wrong = |position: usize, detail: &str| damaged(LOG, position, detail);
-    let (version, generation) = read_header(bytes).map_err(|detail| wrong(0, detail))?;
+pub(super) fn read<'a>(
+    bytes: &'a [u8],
+    synced: &SyncedPrefix,
+) -> Result<Contents<'a>, MetadataError> {
+    let damage = |position: usize, detail: &str| damaged(LOG, position, detail);
+    let (version, generation) = read_header(bytes).map_err(|detail| damage(0, detail))?;
     let known = Format::NEWEST as u32;
-    let format =
-        Format::of(version).ok_or_else(|| newer("format", version.into(), known.into()))?;
+    let format = Format::from_version(version)
+        .ok_or_else(|| newer("format", version.into(), known.into()))?;
     let first = bytes.get(FILE_HEADER_BYTES..).unwrap_or_default();
-    let frame = read_frame(first, IMAGE_BYTES_MAX + QUORUM_ENTRY_BYTES_MORE)
-        .map_err(|detail| wrong(FILE_HEADER_BYTES, detail))?;
+    let frame = read_frame(first, IMAGE_BYTES_MAX + QUORUM_ENTRY_OVERHEAD_BYTES)
+        .map_err(|detail| damage(FILE_HEADER_BYTES, detail))?;
     let snapshot_end = FILE_HEADER_BYTES + frame.len();
     let marked_end =
-        marked_end(generation, snapshot_end, marked).map_err(|detail| wrong(0, &detail))?;
+        marked_end(generation, snapshot_end, synced).map_err(|detail| damage(0, &detail))?;
     if bytes.len() < marked_end {
         let detail = format!("the file ends there, {marked_end} bytes were synced");
-        return Err(wrong(bytes.len(), &detail));
+        return Err(damage(bytes.len(), &detail));
     }
     let snapshot = Entry {
         position: FILE_HEADER_BYTES,
@@ -84,15 +87,15 @@ pub(super) fn read<'a>(bytes: &'a [u8], marked: &Marked) -> Result<Contents<'a>,
     };
     let (mut entries, mut end) = (Vec::new(), snapshot_end);
     let mut last = snapshot.frame.number;
-    let bytes_max = COMMAND_BYTES_MAX + QUORUM_ENTRY_BYTES_MORE;
+    let bytes_max = COMMAND_BYTES_MAX + QUORUM_ENTRY_OVERHEAD_BYTES;
     while end < bytes.len() {
         let rest = bytes.get(end..).unwrap_or_default();
-        let frame = match read_frame(rest, bytes_max).and_then(|f| follows(f, last)) {
+        let frame = match read_frame(rest, bytes_max).and_then(|f| check_sequence(f, last)) {
             Ok(frame) if end < marked_end && end + frame.len() > marked_end => {
-                return Err(wrong(end, "the sync mark lies within a frame"));
+                return Err(damage(end, "the sync mark lies within a frame"));
             }
             Ok(frame) => frame,
-            Err(detail) if end < marked_end => return Err(wrong(end, detail)),
+            Err(detail) if end < marked_end => return Err(damage(end, detail)),
             Err(_) => break,
         };
         let position = end;
@@ -110,7 +113,7 @@ pub(super) fn read<'a>(bytes: &'a [u8], marked: &Marked) -> Result<Contents<'a>,
     })
 }
 
-fn follows(frame: Frame<'_>, last: u64) -> Result<Frame<'_>, &'static str> {
+fn check_sequence(frame: Frame<'_>, last: u64) -> Result<Frame<'_>, &'static str> {
     if last.checked_add(1) == Some(frame.number) {
         Ok(frame)
     } else {
@@ -120,7 +123,11 @@ fn follows(frame: Frame<'_>, last: u64) -> Result<Frame<'_>, &'static str> {
 
 /// Returns the position below which everything was synced. A log one generation ahead of the mark
 /// was synced and installed, but the process stopped before updating the mark.
-fn marked_end(generation: u64, snapshot_end: usize, marked: &Marked) -> Result<usize, String> {
+fn marked_end(
+    generation: u64,
+    snapshot_end: usize,
+    marked: &SyncedPrefix,
+) -> Result<usize, String> {
     if Some(generation) == marked.generation.checked_add(1) {
         return Ok(snapshot_end);
     }

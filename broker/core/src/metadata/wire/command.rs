@@ -93,7 +93,7 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
         Command::FenceBroker(broker) => Body::FenceBroker(broker.into()),
         Command::UnfenceBroker(broker) => Body::UnfenceBroker(broker.into()),
         Command::ChangeInSync(change) => Body::AlterIsr(change.into()),
-        Command::TellLogEnds(told) => Body::ReportLogEnds(told.into()),
+        Command::ReportLogEnds(report) => Body::ReportLogEnds(report.into()),
         Command::ReportReplicas(report) => Body::ReportReplicas(report.into()),
         Command::SetImpairment { broker, impairment } => Body::SetImpairment(pb::SetImpairment {
             broker: Some(broker.into()),
@@ -104,7 +104,7 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
         Command::MoveReplicas(moves) => Body::MoveReplicas(moves.into()),
         Command::ReassignPartitions(moves) => Body::ReassignPartitions(moves.into()),
         Command::ElectLeaders(elect) => Body::ElectLeaders(elect.into()),
-        Command::LeadWithLoss { partition, broker } => {
+        Command::ElectUncleanLeader { partition, broker } => {
             Body::ElectLeaderWithLoss(pb::ElectLeaderWithLoss::new(*partition, *broker))
         }
         Command::SetRack { broker, rack } => Body::SetRack(pb::SetRack {
@@ -120,7 +120,10 @@ pub(crate) fn encode_command(command: &Command) -> Vec<u8> {
         Command::ReturnDisruptionToken { broker } => {
             Body::ReturnDisruptionToken(pb::BrokerId { broker: broker.0 })
         }
-        Command::SetDuty { broker, duty } => Body::SetAdminState(pb::SetAdminState {
+        Command::SetAdminState {
+            broker,
+            admin_state: duty,
+        } => Body::SetAdminState(pb::SetAdminState {
             broker: broker.0,
             admin_state: duty_number(*duty),
         }),
@@ -245,7 +248,7 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
         Body::FenceBroker(broker) => Command::FenceBroker(broker.read()),
         Body::UnfenceBroker(broker) => Command::UnfenceBroker(broker.read()),
         Body::AlterIsr(change) => Command::ChangeInSync(change.read()?),
-        Body::ReportLogEnds(told) => Command::TellLogEnds(told.read()?),
+        Body::ReportLogEnds(report) => Command::ReportLogEnds(report.read()?),
         Body::ReportReplicas(report) => Command::ReportReplicas(report.read()?),
         Body::SetImpairment(set) => Command::SetImpairment {
             broker: set.broker.unwrap_or_default().read(),
@@ -260,7 +263,7 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
         Body::ElectLeaders(elect) => Command::ElectLeaders(elect.read()?),
         Body::ElectLeaderWithLoss(lead) => {
             let (partition, broker) = lead.read()?;
-            Command::LeadWithLoss { partition, broker }
+            Command::ElectUncleanLeader { partition, broker }
         }
         Body::SetRack(set) => Command::SetRack {
             broker: BrokerId(set.broker),
@@ -273,9 +276,9 @@ pub(crate) fn decode_command(bytes: &[u8]) -> Result<Command, WireError> {
         Body::ReturnDisruptionToken(holder) => Command::ReturnDisruptionToken {
             broker: BrokerId(holder.broker),
         },
-        Body::SetAdminState(set) => Command::SetDuty {
+        Body::SetAdminState(set) => Command::SetAdminState {
             broker: BrokerId(set.broker),
-            duty: read_duty(set.admin_state)?,
+            admin_state: read_duty(set.admin_state)?,
         },
     })
 }

@@ -3,22 +3,22 @@
 use prost::UnknownEnumValue;
 
 use super::{WireError, malformed};
-use crate::metadata::parts::Duty;
+use crate::metadata::entities::AdminState;
 use crate::pb::metadata as pb;
 
-pub(super) fn duty_number(duty: Duty) -> i32 {
-    match duty {
-        Duty::Full => pb::AdminState::Active.into(),
-        Duty::Drained => pb::AdminState::Drained.into(),
-        Duty::Leaving => pb::AdminState::Decommissioning.into(),
+pub(super) fn duty_number(admin_state: AdminState) -> i32 {
+    match admin_state {
+        AdminState::Active => pb::AdminState::Active.into(),
+        AdminState::Drained => pb::AdminState::Drained.into(),
+        AdminState::Leaving => pb::AdminState::Decommissioning.into(),
     }
 }
 
-pub(super) fn read_duty(number: i32) -> Result<Duty, WireError> {
+pub(super) fn read_duty(number: i32) -> Result<AdminState, WireError> {
     match number.try_into() {
-        Ok(pb::AdminState::Active) => Ok(Duty::Full),
-        Ok(pb::AdminState::Drained) => Ok(Duty::Drained),
-        Ok(pb::AdminState::Decommissioning) => Ok(Duty::Leaving),
+        Ok(pb::AdminState::Active) => Ok(AdminState::Active),
+        Ok(pb::AdminState::Drained) => Ok(AdminState::Drained),
+        Ok(pb::AdminState::Decommissioning) => Ok(AdminState::Leaving),
         Err(UnknownEnumValue(other)) => Err(malformed("duty", other)),
     }
 }

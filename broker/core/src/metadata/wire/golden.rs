@@ -16,15 +16,15 @@ use crate::metadata::command::{
     RegisterBroker, UpdateTopic,
 };
 use crate::metadata::election::{ElectLeaders, ElectionKind};
+use crate::metadata::entities::{
+    AdminState, Broker, Cluster, DeletedTopic, DisruptionToken, LogEnd, NamedProducer, Partition,
+    Topic, TopicDefaults,
+};
 use crate::metadata::image::Image;
 use crate::metadata::impairment::Impairment;
 use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
-use crate::metadata::log_ends::TellLogEnds;
+use crate::metadata::log_ends::ReportLogEnds;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
-use crate::metadata::parts::{
-    Broker, Cluster, DisruptionToken, Duty, LogEnd, NamedProducer, Partition, Tombstone, Topic,
-    TopicDefaults,
-};
 use crate::metadata::repair::{Condition, ReportReplicas};
 use crate::metadata::testing::{
     CLUSTER, STORAGE, allocate, form, incarnation, init_producer, name, topic_id,
@@ -107,7 +107,7 @@ fn broker(id: u32) -> Broker {
             .into(),
         rack: "zone-a".into(),
         fenced: true,
-        duty: Duty::Leaving,
+        admin_state: AdminState::Leaving,
         impairment: Some(Impairment::Recovering),
         replicas: 0,
     }
@@ -153,8 +153,11 @@ fn broker_commands() -> Vec<Command> {
     ];
     let lost_writes = [LostWrites::None, LostWrites::Unsynced, LostWrites::Any];
     commands.extend(lost_writes.map(registration));
-    let admin_states = [Duty::Full, Duty::Drained, Duty::Leaving];
-    commands.extend(admin_states.map(|duty| Command::SetDuty { broker, duty }));
+    let admin_states = [AdminState::Active, AdminState::Drained, AdminState::Leaving];
+    commands.extend(admin_states.map(|duty| Command::SetAdminState {
+        broker,
+        admin_state: duty,
+    }));
     let impairments = [
         None,
         Some(Impairment::DiskFull),
@@ -209,7 +212,7 @@ fn partition_commands() -> Vec<Command> {
             replicas: ids(&[3, 1]),
         }],
     };
-    let conditions = [Condition::Sound, Condition::Damaged, Condition::Unopened];
+    let conditions = [Condition::Healthy, Condition::Damaged, Condition::Unopened];
     vec![
         Command::CommitTierHeads(CommitTierHeads {
             broker,
@@ -226,10 +229,10 @@ fn partition_commands() -> Vec<Command> {
                 leader_epoch: LeaderEpoch(6),
                 partition_epoch: 7,
                 in_sync: vec![PEER, PEER],
-                resigns_for: Some(PEER),
+                resign_in_favor_of: Some(PEER),
             }],
         }),
-        Command::TellLogEnds(TellLogEnds {
+        Command::ReportLogEnds(ReportLogEnds {
             broker: PEER,
             ends: vec![(partition, log_end())],
         }),
@@ -239,7 +242,7 @@ fn partition_commands() -> Vec<Command> {
         }),
         Command::MoveReplicas(moves.clone()),
         Command::ReassignPartitions(moves),
-        Command::LeadWithLoss { partition, broker },
+        Command::ElectUncleanLeader { partition, broker },
         Command::ElectLeaders(ElectLeaders {
             kind: ElectionKind::Unclean,
             partitions: vec![partition],
@@ -267,7 +270,7 @@ fn topic(number: u128, name: TopicName) -> Arc<Topic> {
         name,
         config: config(),
         replication_factor: 3,
-        two_in_sync: true,
+        default_min_in_sync_is_two: true,
         partitions: vec![partition],
         create_time_ms: TIME_MS,
         revision: Revision(40),
@@ -275,7 +278,7 @@ fn topic(number: u128, name: TopicName) -> Arc<Topic> {
 }
 
 fn image() -> Image {
-    let tombstone = Tombstone {
+    let tombstone = DeletedTopic {
         name: name("gone"),
         partitions: 4,
         brokers: [BrokerId(1), BrokerId(3)].into(),
@@ -298,10 +301,10 @@ fn image() -> Image {
         brokers: (1..=3).map(|id| (BrokerId(id), broker(id))).collect(),
         retired: [(STORAGE, BrokerId(4))].into(),
         topics: [(name("orders"), topic(1, name("orders")))].into(),
-        groups_topic: Some(topic(2, TopicName::of_groups())),
+        groups_topic: Some(topic(2, TopicName::groups_topic())),
         topic_defaults: Some(topic_defaults()),
         names: [(topic_id(1), name("orders"))].into(),
-        tombstones: [(topic_id(3), tombstone)].into(),
+        deleted_topics: [(topic_id(3), tombstone)].into(),
         named_producers: Arc::new([(producer_name, producer)].into()),
         next_broker: BrokerId(5),
         next_producer: ProducerId(1_000),

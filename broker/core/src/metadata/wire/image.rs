@@ -13,10 +13,10 @@ use headwater_record::LeaderEpoch;
 use crate::ids::{
     BrokerEpoch, BrokerId, ClusterId, IncarnationId, ProducerId, Revision, StorageId,
 };
-use crate::limits::NUMBER_MAX;
+use crate::limits::COUNTER_MAX;
 use crate::metadata::command::FEATURE_LEVEL;
+use crate::metadata::entities::{Broker, Cluster, DisruptionToken, NamedProducer};
 use crate::metadata::image::Image;
-use crate::metadata::parts::{Broker, Cluster, DisruptionToken, NamedProducer};
 use crate::metadata::tier::RestoredFrom;
 use crate::names::TopicName;
 use crate::pb::metadata as pb;
@@ -45,7 +45,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
         feature_level_max: broker.feature_level_max,
         addresses: broker.addresses.clone(),
         fenced: broker.fenced,
-        admin_state: duty_number(broker.duty),
+        admin_state: duty_number(broker.admin_state),
         rack: broker.rack.clone(),
         impairment: impairment_number(broker.impairment),
     };
@@ -66,7 +66,7 @@ pub(crate) fn encode_image(image: &Image) -> Vec<u8> {
             })
             .collect(),
         topics: image.topics().map(Into::into).collect(),
-        deletion_markers: image.tombstones().map(Into::into).collect(),
+        deletion_markers: image.deleted_topics().map(Into::into).collect(),
         named_producers: image
             .named_producers
             .iter()
@@ -104,10 +104,10 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
             known,
         });
     }
-    // Counters need headroom to grow, see `NUMBER_MAX`.
+    // Counters need headroom to grow, see `COUNTER_MAX`.
     let numbers = [message.next_broker, message.first_leader_epoch];
-    if message.revision > u64::from(NUMBER_MAX) << 32
-        || numbers.iter().any(|number| *number > NUMBER_MAX)
+    if message.revision > u64::from(COUNTER_MAX) << 32
+        || numbers.iter().any(|number| *number > COUNTER_MAX)
     {
         return Err(malformed(
             "revision, next broker and first leader epoch",
@@ -127,7 +127,7 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
             .map(pb::TopicDefaults::read)
             .transpose()?,
         names: BTreeMap::new(),
-        tombstones: BTreeMap::new(),
+        deleted_topics: BTreeMap::new(),
         named_producers: Arc::default(),
         next_broker: BrokerId(message.next_broker),
         next_producer: ProducerId(message.next_producer),
@@ -166,7 +166,7 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
         }
     }
     if let Some(topic) = message.groups_topic {
-        let topic = topic.read(TopicName::of_groups(), &mut image.brokers)?;
+        let topic = topic.read(TopicName::groups_topic(), &mut image.brokers)?;
         if image.names.contains_key(&topic.id) {
             return Err(malformed("topic", "twice there"));
         }
@@ -174,7 +174,7 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
     }
     for tombstone in message.deletion_markers {
         let (id, tombstone) = tombstone.read()?;
-        image.tombstones.insert(id, tombstone);
+        image.deleted_topics.insert(id, tombstone);
     }
     let mut named_producers = BTreeMap::new();
     for named in message.named_producers {
@@ -220,7 +220,7 @@ fn read_broker(message: pb::Broker) -> Result<Broker, WireError> {
         feature_level_max: message.feature_level_max,
         addresses: message.addresses,
         fenced: message.fenced,
-        duty: read_duty(message.admin_state)?,
+        admin_state: read_duty(message.admin_state)?,
         rack: message.rack,
         impairment: read_impairment(message.impairment)?,
         replicas: 0,

@@ -52,7 +52,7 @@ impl From<&InSyncChange> for pb::IsrChange {
             leader_epoch: change.leader_epoch.0,
             partition_epoch: change.partition_epoch,
             followers: change.in_sync.iter().map(Into::into).collect(),
-            successor: change.resigns_for.as_ref().map(Into::into),
+            successor: change.resign_in_favor_of.as_ref().map(Into::into),
         }
     }
 }
@@ -69,7 +69,7 @@ impl pb::IsrChange {
                 .into_iter()
                 .map(pb::BrokerRegistration::read)
                 .collect(),
-            resigns_for: self.successor.map(pb::BrokerRegistration::read),
+            resign_in_favor_of: self.successor.map(pb::BrokerRegistration::read),
         })
     }
 }

@@ -4,8 +4,8 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use super::{WireError, id};
 use crate::ids::{PartitionIdx, TopicId};
-use crate::metadata::log_ends::TellLogEnds;
-use crate::metadata::parts::LogEnd;
+use crate::metadata::entities::LogEnd;
+use crate::metadata::log_ends::ReportLogEnds;
 use crate::pb::metadata as pb;
 
 impl From<&LogEnd> for pb::LogEnd {
@@ -26,28 +26,28 @@ impl pb::LogEnd {
     }
 }
 
-impl From<&TellLogEnds> for pb::ReportLogEnds {
-    fn from(told: &TellLogEnds) -> pb::ReportLogEnds {
-        let ends = told.ends.iter().map(|(key, end)| pb::PartitionLogEnd {
+impl From<&ReportLogEnds> for pb::ReportLogEnds {
+    fn from(report: &ReportLogEnds) -> pb::ReportLogEnds {
+        let ends = report.ends.iter().map(|(key, end)| pb::PartitionLogEnd {
             topic: key.topic.into(),
             partition: key.index,
             end: Some(end.into()),
         });
         pb::ReportLogEnds {
-            broker: Some((&told.broker).into()),
+            broker: Some((&report.broker).into()),
             ends: ends.collect(),
         }
     }
 }
 
 impl pb::ReportLogEnds {
-    pub(super) fn read(self) -> Result<TellLogEnds, WireError> {
-        let ends = self.ends.into_iter().map(|one| {
-            let topic = id("topic id", &one.topic, TopicId::from_slice)?;
-            let end = one.end.unwrap_or_default().read();
-            Ok::<_, WireError>((topic.partition(PartitionIdx(one.partition)), end))
+    pub(super) fn read(self) -> Result<ReportLogEnds, WireError> {
+        let ends = self.ends.into_iter().map(|item| {
+            let topic = id("topic id", &item.topic, TopicId::from_slice)?;
+            let end = item.end.unwrap_or_default().read();
+            Ok::<_, WireError>((topic.partition(PartitionIdx(item.partition)), end))
         });
-        Ok(TellLogEnds {
+        Ok(ReportLogEnds {
             broker: self.broker.unwrap_or_default().read(),
             ends: ends.collect::<Result<_, _>>()?,
         })

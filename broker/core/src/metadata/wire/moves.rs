@@ -49,10 +49,10 @@ impl pb::ElectLeaders {
 
 impl From<&MoveReplicas> for pb::MoveReplicas {
     fn from(moves: &MoveReplicas) -> pb::MoveReplicas {
-        let message = |one: &ReplicaMove| pb::ReplicaMove {
-            topic: one.partition.topic.into(),
-            partition: one.partition.index,
-            replicas: one.replicas.iter().map(|broker| broker.0).collect(),
+        let message = |item: &ReplicaMove| pb::ReplicaMove {
+            topic: item.partition.topic.into(),
+            partition: item.partition.index,
+            replicas: item.replicas.iter().map(|broker| broker.0).collect(),
         };
         pb::MoveReplicas {
             moves: moves.moves.iter().map(message).collect(),
@@ -62,10 +62,10 @@ impl From<&MoveReplicas> for pb::MoveReplicas {
 
 impl pb::MoveReplicas {
     pub(super) fn read(self) -> Result<MoveReplicas, WireError> {
-        let read = |one: pb::ReplicaMove| {
+        let read = |item: pb::ReplicaMove| {
             Ok(ReplicaMove {
-                partition: partition(&one.topic, one.partition)?,
-                replicas: one.replicas.into_iter().map(BrokerId).collect(),
+                partition: partition(&item.topic, item.partition)?,
+                replicas: item.replicas.into_iter().map(BrokerId).collect(),
             })
         };
         let moves = self.moves.into_iter().map(read);

@@ -14,7 +14,7 @@ impl From<&ReportReplicas> for pb::ReportReplicas {
             topic: key.topic.into(),
             partition: key.index,
             health: match condition {
-                Condition::Sound => pb::ReplicaHealth::Healthy.into(),
+                Condition::Healthy => pb::ReplicaHealth::Healthy.into(),
                 Condition::Damaged => pb::ReplicaHealth::Damaged.into(),
                 Condition::Unopened => pb::ReplicaHealth::OpenFailed.into(),
             },
@@ -28,17 +28,17 @@ impl From<&ReportReplicas> for pb::ReportReplicas {
 
 impl pb::ReportReplicas {
     pub(super) fn read(self) -> Result<ReportReplicas, WireError> {
-        let conditions = self.replicas.into_iter().map(|one| {
-            let topic = id("topic id", &one.topic, TopicId::from_slice)?;
-            let condition = match one.health.try_into() {
-                Ok(pb::ReplicaHealth::Healthy) => Condition::Sound,
+        let conditions = self.replicas.into_iter().map(|item| {
+            let topic = id("topic id", &item.topic, TopicId::from_slice)?;
+            let condition = match item.health.try_into() {
+                Ok(pb::ReplicaHealth::Healthy) => Condition::Healthy,
                 Ok(pb::ReplicaHealth::Damaged) => Condition::Damaged,
                 Ok(pb::ReplicaHealth::OpenFailed) => Condition::Unopened,
                 Err(UnknownEnumValue(other)) => {
                     return Err(malformed("condition of a replica", other));
                 }
             };
-            Ok((topic.partition(PartitionIdx(one.partition)), condition))
+            Ok((topic.partition(PartitionIdx(item.partition)), condition))
         });
         Ok(ReportReplicas {
             broker: self.broker.unwrap_or_default().read(),

@@ -15,14 +15,14 @@ use crate::metadata::command::{
     RegisterBroker, UpdateTopic,
 };
 use crate::metadata::election::{ElectLeaders, ElectionKind};
+use crate::metadata::entities::{AdminState, LogEnd, TopicDefaults};
 use crate::metadata::image::Image;
 use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
-use crate::metadata::log_ends::TellLogEnds;
+use crate::metadata::log_ends::ReportLogEnds;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
-use crate::metadata::parts::{Duty, LogEnd, TopicDefaults};
 use crate::metadata::repair::{Condition, ReportReplicas};
 use crate::metadata::testing::{
-    CLUSTER, LEVEL_1, LEVEL_2, LEVEL_3, allocate, bytes_of, cluster, create, form, incarnation,
+    CLUSTER, LEVEL_1, LEVEL_2, LEVEL_3, allocate, cluster, create, form, from_hex, incarnation,
     init_producer, level_1, level_2, registration, topic_defaults, topic_id,
 };
 use crate::metadata::tier::{CommitTierHeads, RestoredFrom, TierHeadCommit};
@@ -128,7 +128,7 @@ fn in_sync_change() -> impl Strategy<Value = InSyncChange> {
     let in_sync = proptest::collection::vec(member, 0..3);
     (0..5_u128, 0..3_u32, epochs, in_sync).prop_map(
         |(topic, index, (leader_epoch, partition_epoch), in_sync)| InSyncChange {
-            resigns_for: None,
+            resign_in_favor_of: None,
             partition: topic_id(topic).partition(PartitionIdx(index)),
             leader_epoch: LeaderEpoch(leader_epoch),
             partition_epoch,
@@ -151,7 +151,7 @@ fn log_end() -> impl Strategy<Value = (PartitionKey, LogEnd)> {
 }
 
 fn condition() -> impl Strategy<Value = (PartitionKey, Condition)> {
-    let conditions = [Condition::Sound, Condition::Damaged, Condition::Unopened];
+    let conditions = [Condition::Healthy, Condition::Damaged, Condition::Unopened];
     (log_end(), proptest::sample::select(conditions.to_vec()))
         .prop_map(|((key, _), condition)| (key, condition))
 }
@@ -175,10 +175,10 @@ fn command() -> impl Strategy<Value = Command> {
         1 => Just(form()),
         3 => (1..4_u32, 1..20_u64).prop_map(|(broker, epoch)| Command::FenceBroker(peer(broker, epoch))),
         3 => (1..4_u32, 1..20_u64).prop_map(|(broker, epoch)| Command::UnfenceBroker(peer(broker, epoch))),
-        2 => (1..4_u32, prop_oneof![Just(Duty::Full), Just(Duty::Drained), Just(Duty::Leaving)])
-            .prop_map(|(broker, duty)| Command::SetDuty { broker: BrokerId(broker), duty }),
+        2 => (1..4_u32, prop_oneof![Just(AdminState::Active), Just(AdminState::Drained), Just(AdminState::Leaving)])
+            .prop_map(|(broker, admin_state)| Command::SetAdminState { broker: BrokerId(broker), admin_state }),
         2 => (1..4_u32).prop_map(|broker| Command::RetireBroker { broker: BrokerId(broker) }),
-        2 => (0..5_u128, 0..3_u32, 1..4_u32).prop_map(|(topic, index, broker)| Command::LeadWithLoss {
+        2 => (0..5_u128, 0..3_u32, 1..4_u32).prop_map(|(topic, index, broker)| Command::ElectUncleanLeader {
             partition: topic_id(topic).partition(PartitionIdx(index)),
             broker: BrokerId(broker),
         }),
@@ -203,7 +203,7 @@ fn command() -> impl Strategy<Value = Command> {
             })
         ),
         6 => (1..4_u32, 1..20_u64, proptest::collection::vec(log_end(), 0..8)).prop_map(
-            |(broker, epoch, ends)| Command::TellLogEnds(TellLogEnds {
+            |(broker, epoch, ends)| Command::ReportLogEnds(ReportLogEnds {
                 broker: peer(broker, epoch),
                 ends,
             })
@@ -386,11 +386,14 @@ fn the_persisted_bytes_of_a_command_are_frozen() {
     let bytes = encode_command(&Command::CreateGroupsTopic(create));
     let prefix = [0x08, 3, 0x82, 0x01, 20, 0x0A, 16];
     assert_eq!(bytes, [&prefix[..], id.0.as_bytes(), &[0x10, 5]].concat());
-    let (broker, duty) = (BrokerId(3), Duty::Drained);
-    let bytes = encode_command(&Command::SetDuty { broker, duty });
+    let (broker, admin_state) = (BrokerId(3), AdminState::Drained);
+    let bytes = encode_command(&Command::SetAdminState {
+        broker,
+        admin_state,
+    });
     assert_eq!(bytes, [0x08, 4, 0xAA, 0x01, 4, 0x08, 3, 0x10, 1]);
     let partition = id.partition(PartitionIdx(2));
-    let bytes = encode_command(&Command::LeadWithLoss { partition, broker });
+    let bytes = encode_command(&Command::ElectUncleanLeader { partition, broker });
     let prefix = [0x08, 4, 0xBA, 0x01, 22, 0x0A, 16];
     let rest = [0x10, 2, 0x18, 3];
     assert_eq!(bytes, [&prefix[..], id.0.as_bytes(), &rest].concat());
@@ -412,7 +415,7 @@ fn the_persisted_bytes_of_a_command_are_frozen() {
     let bytes = encode_command(&Command::ChangeInSync(ChangeInSync {
         broker: BrokerId(1),
         changes: vec![InSyncChange {
-            resigns_for: None,
+            resign_in_favor_of: None,
             partition: id.partition(PartitionIdx(3)),
             leader_epoch: LeaderEpoch(6),
             partition_epoch: 7,
@@ -443,7 +446,7 @@ fn the_persisted_bytes_of_a_command_are_frozen() {
 }
 
 #[test]
-fn a_command_asks_for_no_higher_level_than_it_needs() {
+fn a_command_requires_no_higher_level_than_necessary() {
     let level = |command: Command| encode_command(&command)[1];
     let delete = |tiered| {
         let id = topic_id(1);
@@ -458,7 +461,7 @@ fn a_command_asks_for_no_higher_level_than_it_needs() {
 }
 
 #[test]
-fn an_image_of_level_1_reads_and_is_written_as_it_was() {
+fn an_image_of_level_1_round_trips() {
     let image = level_1();
     assert_eq!((image.feature_level(), image.revision()), (1, Revision(8)));
     let topic = image.topic_by_id(topic_id(1)).unwrap();
@@ -469,14 +472,14 @@ fn an_image_of_level_1_reads_and_is_written_as_it_was() {
             .iter()
             .all(|partition| partition.tier.is_none())
     );
-    let (_, tombstone) = image.tombstones().next().unwrap();
-    assert!(!tombstone.tiered && tombstone.heads.is_empty());
+    let (_, deleted) = image.deleted_topics().next().unwrap();
+    assert!(!deleted.tiered && deleted.heads.is_empty());
     assert_eq!(image.restored_from(), None);
-    assert_eq!(image.encode(), bytes_of(LEVEL_1));
+    assert_eq!(image.encode(), from_hex(LEVEL_1));
 }
 
 #[test]
-fn an_image_of_level_2_reads_and_is_written_as_it_was() {
+fn an_image_of_level_2_round_trips() {
     let image = level_2();
     assert_eq!((image.feature_level(), image.revision()), (2, Revision(14)));
     let head = |number, leader_epoch| TierHead {
@@ -488,20 +491,20 @@ fn an_image_of_level_2_reads_and_is_written_as_it_was() {
     let topic = image.topic_by_id(topic_id(3)).unwrap();
     assert_eq!(topic.config.tiering, Some(true));
     assert_eq!(topic.partitions[1].tier, Some(head(6, 0)));
-    let (_, tombstone) = image.tombstones().next().unwrap();
-    assert!(tombstone.tiered);
-    assert_eq!(tombstone.heads, [(0, head(4, 2)), (1, head(5, 2))].into());
+    let (_, deleted) = image.deleted_topics().next().unwrap();
+    assert!(deleted.tiered);
+    assert_eq!(deleted.heads, [(0, head(4, 2)), (1, head(5, 2))].into());
     let from = RestoredFrom {
         cluster: ClusterId(Uuid::from_u128(0xC2)),
         adopted: true,
     };
     assert_eq!(image.restored_from(), Some(from));
-    assert_eq!(image.encode(), bytes_of(LEVEL_2));
+    assert_eq!(image.encode(), from_hex(LEVEL_2));
 }
 
 #[test]
-fn an_image_of_level_3_reads_and_is_written_as_it_was() {
-    let image = Image::decode(&bytes_of(LEVEL_3)).unwrap();
+fn an_image_of_level_3_round_trips() {
+    let image = Image::decode(&from_hex(LEVEL_3)).unwrap();
     assert_eq!((image.feature_level(), image.revision()), (3, Revision(20)));
     let addresses = &image.broker(BrokerId(1)).unwrap().addresses;
     let client = ("client".to_owned(), "broker-1:7650".to_owned());
@@ -511,5 +514,5 @@ fn an_image_of_level_3_reads_and_is_written_as_it_was() {
     let name = ProducerName::parse("shop/q", "").unwrap();
     let last_used_ms = image.named_producers.get(&name).unwrap().last_used_ms;
     assert_eq!(last_used_ms, 1_700_000_000_000);
-    assert_eq!(image.encode(), bytes_of(LEVEL_3));
+    assert_eq!(image.encode(), from_hex(LEVEL_3));
 }

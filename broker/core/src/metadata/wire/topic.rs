@@ -6,8 +6,8 @@ use headwater_record::LeaderEpoch;
 
 use super::{WireError, id, malformed, topic_name};
 use crate::ids::{BrokerId, Revision, TopicId};
-use crate::limits::NUMBER_MAX;
-use crate::metadata::parts::{Broker, Partition, Tombstone, Topic, TopicDefaults};
+use crate::limits::COUNTER_MAX;
+use crate::metadata::entities::{Broker, DeletedTopic, Partition, Topic, TopicDefaults};
 use crate::metadata::tier::TierHead;
 use crate::names::TopicName;
 use crate::pb::metadata as pb;
@@ -40,7 +40,7 @@ impl From<&Topic> for pb::Topic {
             partitions: topic.partitions.iter().map(Into::into).collect(),
             create_time_ms: topic.create_time_ms,
             revision: topic.revision.0,
-            default_min_isr_is_two: topic.two_in_sync,
+            default_min_isr_is_two: topic.default_min_in_sync_is_two,
         }
     }
 }
@@ -72,19 +72,19 @@ impl From<&Partition> for pb::Partition {
     }
 }
 
-impl From<(TopicId, &Tombstone)> for pb::DeletionMarker {
-    fn from((id, tombstone): (TopicId, &Tombstone)) -> pb::DeletionMarker {
+impl From<(TopicId, &DeletedTopic)> for pb::DeletionMarker {
+    fn from((id, deleted): (TopicId, &DeletedTopic)) -> pb::DeletionMarker {
         let numbered = |(partition, head): (&u32, &TierHead)| pb::PartitionTierHead {
             partition: *partition,
             head: Some(head.into()),
         };
         pb::DeletionMarker {
             id: id.0.into(),
-            name: tombstone.name.to_string(),
-            partitions: tombstone.partitions,
-            brokers: tombstone.brokers.iter().map(|broker| broker.0).collect(),
-            tiered: tombstone.tiered,
-            heads: tombstone.heads.iter().map(numbered).collect(),
+            name: deleted.name.to_string(),
+            partitions: deleted.partitions,
+            brokers: deleted.brokers.iter().map(|broker| broker.0).collect(),
+            tiered: deleted.tiered,
+            heads: deleted.heads.iter().map(numbered).collect(),
         }
     }
 }
@@ -113,7 +113,7 @@ impl pb::Topic {
             name,
             config: pb::TopicConfig::read(self.config)?,
             replication_factor: self.replication_factor,
-            two_in_sync: self.default_min_isr_is_two,
+            default_min_in_sync_is_two: self.default_min_isr_is_two,
             partitions,
             create_time_ms: self.create_time_ms,
             revision: Revision(self.revision),
@@ -142,9 +142,9 @@ impl pb::Partition {
             loss_epoch: LeaderEpoch(self.loss_epoch),
             tier: self.tier_head.map(read_head).transpose()?,
         };
-        let of_replicas = |id: &BrokerId| partition.replicas.contains(id);
-        let in_bounds = partition.leader_epoch.0 <= NUMBER_MAX && partition.epoch <= NUMBER_MAX;
-        let sound = partition
+        let is_replica = |id: &BrokerId| partition.replicas.contains(id);
+        let in_bounds = partition.leader_epoch.0 <= COUNTER_MAX && partition.epoch <= COUNTER_MAX;
+        let is_consistent = partition
             .isr
             .iter()
             .chain(&partition.eligible)
@@ -152,8 +152,8 @@ impl pb::Partition {
             .chain(&partition.moving_from)
             .chain(&partition.leader)
             .chain(partition.last_known.keys())
-            .all(of_replicas);
-        if in_bounds && sound {
+            .all(is_replica);
+        if in_bounds && is_consistent {
             Ok(partition)
         } else {
             Err(malformed("partition", partition))
@@ -162,7 +162,7 @@ impl pb::Partition {
 }
 
 impl pb::DeletionMarker {
-    pub(super) fn read(self) -> Result<(TopicId, Tombstone), WireError> {
+    pub(super) fn read(self) -> Result<(TopicId, DeletedTopic), WireError> {
         let brokers: BTreeSet<BrokerId> = self.brokers.into_iter().map(BrokerId).collect();
         let mut heads = BTreeMap::new();
         for numbered in self.heads {
@@ -171,21 +171,21 @@ impl pb::DeletionMarker {
                 .ok_or_else(|| malformed("tier head", "absent"))?;
             heads.insert(numbered.partition, read_head(head)?);
         }
-        let tombstone = Tombstone {
+        let deleted = DeletedTopic {
             name: topic_name(&self.name)?,
             partitions: self.partitions,
             brokers,
             tiered: self.tiered,
             heads,
         };
-        Ok((id("topic id", &self.id, TopicId::from_slice)?, tombstone))
+        Ok((id("topic id", &self.id, TopicId::from_slice)?, deleted))
     }
 }
 
 /// Decodes a committed head and checks that its offsets are in order.
 fn read_head(message: pb::TierHead) -> Result<TierHead, WireError> {
     let head = message.read();
-    if head.start > head.end || head.leader_epoch.0 > NUMBER_MAX {
+    if head.start > head.end || head.leader_epoch.0 > COUNTER_MAX {
         return Err(malformed("tier head", head));
     }
     Ok(head)

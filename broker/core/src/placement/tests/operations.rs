@@ -2,8 +2,8 @@
 
 use crate::ids::BrokerId;
 use crate::metadata::testing::{cluster, create, peer, registration, topic_id};
-use crate::metadata::{Command, CreateGroupsTopic, Duty, Image, Refused, ReplicaMove};
-use crate::placement::{Holders, Operation, Plan, PlannedMove, successor};
+use crate::metadata::{AdminState, Command, CreateGroupsTopic, Image, Rejected, ReplicaMove};
+use crate::placement::{Operation, Placement, Plan, PlannedMove, successor};
 
 const ONE: BrokerId = BrokerId(1);
 const THREE: BrokerId = BrokerId(3);
@@ -30,7 +30,7 @@ fn fence(image: &mut Image, broker: BrokerId) {
 }
 
 /// Starts an operation and checks that repeating it moves nothing.
-fn begin(image: &mut Image, operation: Operation) -> Plan {
+fn start(image: &mut Image, operation: Operation) -> Plan {
     let planned = operation.clone().plan(image).unwrap();
     for command in planned.commands {
         apply(image, command);
@@ -41,19 +41,19 @@ fn begin(image: &mut Image, operation: Operation) -> Plan {
 }
 
 /// Returns how many replicas a broker gains and loses.
-fn share(plan: &Plan, broker: BrokerId) -> (usize, usize) {
-    let count = |has_more: fn(&PlannedMove) -> (&Holders, &Holders)| {
+fn gained_and_lost(plan: &Plan, broker: BrokerId) -> (usize, usize) {
+    let count = |has_more: fn(&PlannedMove) -> (&Placement, &Placement)| {
         let gained = plan.moves.iter().map(has_more);
         let gained = gained.filter(|(with, without)| {
             with.replicas.contains(&broker) && !without.replicas.contains(&broker)
         });
         gained.count()
     };
-    let gets = count(|one| (&one.after, &one.before));
-    (gets, count(|one| (&one.before, &one.after)))
+    let gained = count(|one| (&one.after, &one.before));
+    (gained, count(|one| (&one.before, &one.after)))
 }
 
-fn refusal(image: &Image, operation: Operation) -> String {
+fn rejection(image: &Image, operation: Operation) -> String {
     operation.plan(image).unwrap_err().to_string()
 }
 
@@ -66,39 +66,40 @@ fn replace(new: Option<BrokerId>, accept_loss: bool) -> Operation {
 }
 
 #[test]
-fn a_drain_moves_leaders_alone_and_is_undone() {
+fn a_drain_moves_only_leaders_and_can_be_undone() {
     let mut image = with_topics(3, 3);
-    let plan = begin(&mut image, Operation::Drain(ONE));
+    let plan = start(&mut image, Operation::Drain(ONE));
     assert!(!plan.moves.is_empty());
-    assert_eq!(share(&plan, ONE), (0, 0));
+    assert_eq!(gained_and_lost(&plan, ONE), (0, 0));
     assert!(plan.moves.iter().all(|one| one.before.leader == Some(ONE)));
-    let back = begin(&mut image, Operation::Undrain(ONE));
+    let back = start(&mut image, Operation::Undrain(ONE));
     assert_eq!(back.moves.len(), plan.moves.len());
 }
 
 #[test]
 fn a_decommission_that_leaves_too_few_brokers_names_the_topics() {
-    let refused = refusal(&with_topics(3, 3), Operation::Decommission(ONE));
+    let rejected = rejection(&with_topics(3, 3), Operation::Decommission(ONE));
     let expected = "broker 1 cannot leave: too few live brokers would be left for the replicas of \
                     default/orders; add a broker, or lower their replication factor";
-    assert_eq!(refused, expected);
+    assert_eq!(rejected, expected);
 }
 
 #[test]
-fn a_decommission_moves_what_the_broker_holds_and_shrinks_the_topic_of_the_groups() {
+fn a_decommission_moves_the_brokers_replicas_and_shrinks_the_groups_topic() {
     let mut image = with_topics(3, 2);
-    let held = image.broker(ONE).unwrap().replicas;
-    let plan = begin(&mut image, Operation::Decommission(ONE));
-    assert_eq!(share(&plan, ONE), (0, held));
+    let replica_count = image.broker(ONE).unwrap().replicas;
+    let plan = start(&mut image, Operation::Decommission(ONE));
+    assert_eq!(gained_and_lost(&plan, ONE), (0, replica_count));
     let groups = image.topic_by_id(topic_id(9)).unwrap();
     assert_eq!((groups.replicas(), groups.replication_factor), (2, 2));
-    begin(&mut image, Operation::Undrain(ONE));
-    assert_eq!(image.broker(ONE).unwrap().duty, Duty::Full);
+    start(&mut image, Operation::Undrain(ONE));
+    assert_eq!(image.broker(ONE).unwrap().admin_state, AdminState::Active);
     assert_eq!(image.topic_by_id(topic_id(9)).unwrap().replicas(), 3);
     let moving = image.all_partitions();
-    let away = moving.filter(|(_, one)| one.replicas.contains(&ONE));
+    let on_broker = moving.filter(|(_, one)| one.replicas.contains(&ONE));
     assert!(
-        away.into_iter()
+        on_broker
+            .into_iter()
             .all(|(_, one)| one.final_replicas().contains(&ONE))
     );
 }
@@ -110,14 +111,18 @@ fn a_new_broker_gets_replicas_and_leaders_by_a_rebalance() {
     apply(&mut image, new.into());
     let new = peer(&image, 4);
     apply(&mut image, Command::UnfenceBroker(new));
-    let plan = begin(&mut image, Operation::Rebalance);
-    assert_eq!(share(&plan, BrokerId(4)), (14, 0), "of 57 on 4 brokers");
+    let plan = start(&mut image, Operation::Rebalance);
+    assert_eq!(
+        gained_and_lost(&plan, BrokerId(4)),
+        (14, 0),
+        "of 57 on 4 brokers"
+    );
 }
 
 #[test]
-fn a_partition_moves_where_it_is_told_and_stops_when_it_is_told() {
+fn a_partition_moves_to_its_target_and_can_be_cancelled() {
     let mut image = with_topics(4, 2);
-    let (partition, present) = {
+    let (partition, original) = {
         let (key, partition) = image.all_partitions().next().unwrap();
         (key, partition.replicas.clone())
     };
@@ -128,21 +133,21 @@ fn a_partition_moves_where_it_is_told_and_stops_when_it_is_told() {
             replicas,
         })
     };
-    let plan = begin(&mut image, to(&[BrokerId(4), THREE]));
+    let plan = start(&mut image, to(&[BrokerId(4), THREE]));
     assert_eq!(plan.moves[0].after.leader, Some(BrokerId(4)));
-    begin(&mut image, to(&[]));
+    start(&mut image, to(&[]));
     let after = image.partition(partition).unwrap();
-    assert_eq!(after.final_replicas(), present);
+    assert_eq!(after.final_replicas(), original);
 }
 
 #[test]
-fn a_live_broker_is_not_replaced_and_a_dead_one_gives_up_its_name_first() {
+fn a_live_broker_is_not_replaced_and_a_dead_one_first_releases_its_name() {
     let mut image = with_topics(3, 3);
-    let refused = refusal(&image, replace(None, false));
+    let rejected = rejection(&image, replace(None, false));
     let live = "broker_id is \"3\"; it is live; drain or decommission it instead";
-    assert_eq!(refused, live);
+    assert_eq!(rejected, live);
     fence(&mut image, THREE);
-    assert!(begin(&mut image, replace(None, false)).moves.is_empty());
+    assert!(start(&mut image, replace(None, false)).moves.is_empty());
     assert_eq!(successor(&image, THREE), None);
 
     let mut new = registration(4, &[4]);
@@ -152,22 +157,22 @@ fn a_live_broker_is_not_replaced_and_a_dead_one_gives_up_its_name_first() {
     apply(&mut image, Command::UnfenceBroker(new));
     let new = successor(&image, THREE);
     assert_eq!(new, Some(BrokerId(4)));
-    let plan = begin(&mut image, replace(new, false));
-    let (gets, _) = share(&plan, BrokerId(4));
-    assert_eq!(share(&plan, THREE), (0, gets));
+    let plan = start(&mut image, replace(new, false));
+    let (gained, _) = gained_and_lost(&plan, BrokerId(4));
+    assert_eq!(gained_and_lost(&plan, THREE), (0, gained));
 }
 
 #[test]
-fn the_last_complete_copy_is_given_up_only_by_those_who_say_so() {
+fn the_last_complete_copy_is_dropped_only_if_loss_is_accepted() {
     let mut image = with_topics(4, 1);
     fence(&mut image, THREE);
-    let held = |image: &Image| image.broker(THREE).unwrap().replicas;
-    assert!(held(&image) > 0);
+    let replica_count = |image: &Image| image.broker(THREE).unwrap().replicas;
+    assert!(replica_count(&image) > 0);
     let new = Some(BrokerId(4));
-    let refused = replace(new, false).plan(&image).unwrap_err();
-    assert!(matches!(refused, Refused::LastCopy { .. }), "{refused}");
-    let refused = Operation::Decommission(THREE).plan(&image).unwrap_err();
-    assert!(matches!(refused, Refused::LastCopy { .. }), "{refused}");
-    begin(&mut image, replace(new, true));
+    let rejected = replace(new, false).plan(&image).unwrap_err();
+    assert!(matches!(rejected, Rejected::LastCopy { .. }), "{rejected}");
+    let rejected = Operation::Decommission(THREE).plan(&image).unwrap_err();
+    assert!(matches!(rejected, Rejected::LastCopy { .. }), "{rejected}");
+    start(&mut image, replace(new, true));
     assert!(image.all_partitions().all(|(_, one)| one.leader.is_some()));
 }

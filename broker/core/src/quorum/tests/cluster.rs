@@ -10,7 +10,7 @@ use super::*;
 use crate::ids::{ClusterId, IncarnationId, Peer, StorageId};
 use crate::lease;
 use crate::metadata::{
-    AllocateProducerIds, Command, Duty, FEATURE_LEVEL, FormCluster, RegisterBroker,
+    AdminState, AllocateProducerIds, Command, FEATURE_LEVEL, FormCluster, RegisterBroker,
 };
 
 const STEP_MS: u64 = 10;
@@ -19,30 +19,30 @@ const STEP_MS: u64 = 10;
 #[derive(Clone, Copy)]
 pub(super) struct Faults {
     lost: u64,
-    repeated: u64,
+    duplicated: u64,
     /// Per step: the rate of cutting one direction of a link, and of healing all links.
-    cut: u64,
-    power: u64,
+    link_cut: u64,
+    power_loss: u64,
     killed: u64,
-    stopped: u64,
+    paused: u64,
 }
 
 impl Faults {
     pub(super) const NONE: Faults = Faults {
         lost: 0,
-        repeated: 0,
-        cut: 0,
-        power: 0,
+        duplicated: 0,
+        link_cut: 0,
+        power_loss: 0,
         killed: 0,
-        stopped: 0,
+        paused: 0,
     };
     pub(super) const ALL: Faults = Faults {
         lost: 20_000,
-        repeated: 20_000,
-        cut: 2_000,
-        power: 700,
+        duplicated: 20_000,
+        link_cut: 2_000,
+        power_loss: 700,
         killed: 500,
-        stopped: 700,
+        paused: 700,
     };
 }
 
@@ -51,7 +51,7 @@ struct Node {
     /// `None` while the machine is down.
     quorum: Option<Quorum>,
     /// Time at which the node restarts or resumes.
-    back_ms: u64,
+    resume_ms: u64,
     applied: u64,
 }
 
@@ -68,11 +68,11 @@ pub(super) struct Cluster {
     network: BTreeMap<(u64, u64), Envelope>,
     sent: u64,
     /// Directed links that drop all messages.
-    cut: BTreeSet<(u32, u32)>,
+    cut_links: BTreeSet<(u32, u32)>,
     /// Brokers that can neither send nor receive.
-    alone: BTreeSet<u32>,
+    isolated: BTreeSet<u32>,
     /// Brokers that send but receive nothing.
-    pub(super) deaf: BTreeSet<u32>,
+    pub(super) receive_blocked: BTreeSet<u32>,
     /// Brokers that keep requesting their own decommissioning.
     leaving: BTreeSet<u32>,
     leaders: BTreeMap<u64, u32>,
@@ -102,20 +102,20 @@ fn register(broker: u32, feature_level_max: u32) -> Command {
 }
 
 /// Bootstraps a quorum from a standalone broker with metadata.
-pub(super) fn founded(disk: &SimDisk, cluster: u128) -> Quorum {
-    founded_at(disk, cluster, FEATURE_LEVEL)
+pub(super) fn bootstrapped(disk: &SimDisk, cluster: u128) -> Quorum {
+    bootstrapped_at(disk, cluster, FEATURE_LEVEL)
 }
 
-fn founded_at(disk: &SimDisk, cluster: u128, level: u32) -> Quorum {
+fn bootstrapped_at(disk: &SimDisk, cluster: u128, level: u32) -> Quorum {
     let shared = || Arc::new(disk.clone());
-    let mut alone = LocalBackend::create_with(shared(), Image::empty_at(level)).unwrap();
+    let mut standalone = LocalBackend::create_with(shared(), Image::empty_at(level)).unwrap();
     let form = FormCluster {
         cluster: ClusterId(Uuid::from_u128(cluster)),
         first_storage: storage(1),
     };
-    alone.propose(Command::FormCluster(form)).unwrap();
-    alone.propose(register(1, FEATURE_LEVEL)).unwrap();
-    Quorum::found(shared(), &mut alone, BrokerId(1)).unwrap()
+    standalone.propose(Command::FormCluster(form)).unwrap();
+    standalone.propose(register(1, FEATURE_LEVEL)).unwrap();
+    Quorum::bootstrap(shared(), &mut standalone, BrokerId(1)).unwrap()
 }
 
 impl Cluster {
@@ -129,14 +129,14 @@ impl Cluster {
         let node = |broker: u32| {
             let disk = SimDisk::new(seed * 10 + u64::from(broker));
             let quorum = match broker {
-                1 => founded_at(&disk, 1, level),
+                1 => bootstrapped_at(&disk, 1, level),
                 _ => Quorum::join(Arc::new(disk.clone()), BrokerId(broker)).unwrap(),
             };
             let applied = quorum.applied;
             let node = Node {
                 disk,
                 quorum: Some(quorum),
-                back_ms: 0,
+                resume_ms: 0,
                 applied,
             };
             (broker, node)
@@ -147,9 +147,9 @@ impl Cluster {
             nodes: (1..=brokers).map(node).collect(),
             network: BTreeMap::new(),
             sent: 0,
-            cut: BTreeSet::new(),
-            alone: BTreeSet::new(),
-            deaf: BTreeSet::new(),
+            cut_links: BTreeSet::new(),
+            isolated: BTreeSet::new(),
+            receive_blocked: BTreeSet::new(),
             leaving: BTreeSet::new(),
             leaders: BTreeMap::new(),
             committed: BTreeMap::new(),
@@ -157,14 +157,14 @@ impl Cluster {
             trace: String::new(),
             compacts_often: false,
         };
-        cluster.turn(1, Vec::new());
+        cluster.step(1, Vec::new());
         for broker in 2..=brokers {
             cluster.propose(1, &register(broker, level));
         }
         cluster
     }
 
-    fn below(&mut self, bound: u64) -> u64 {
+    fn random_below(&mut self, bound: u64) -> u64 {
         self.random = self
             .random
             .wrapping_mul(6_364_136_223_846_793_005)
@@ -172,8 +172,8 @@ impl Cluster {
         (self.random >> 33) % bound
     }
 
-    fn strikes(&mut self, rate: u64) -> bool {
-        self.below(1_000_000) < rate
+    fn chance(&mut self, rate: u64) -> bool {
+        self.random_below(1_000_000) < rate
     }
 
     pub(super) fn now_ms(&self) -> u64 {
@@ -184,7 +184,7 @@ impl Cluster {
         self.leaders.len()
     }
 
-    pub(super) fn decided(&self) -> usize {
+    pub(super) fn committed_count(&self) -> usize {
         self.committed.len()
     }
 
@@ -211,13 +211,13 @@ impl Cluster {
         lease_ms.is_some_and(|ms| !lease::is_expired(ms, self.now_ms))
     }
 
-    pub(super) fn is_fenced(&self, by: u32, broker: u32) -> bool {
-        let image = self.nodes[&by].quorum.as_ref().unwrap().image();
+    pub(super) fn is_fenced(&self, observer: u32, broker: u32) -> bool {
+        let image = self.nodes[&observer].quorum.as_ref().unwrap().image();
         image.broker(BrokerId(broker)).unwrap().fenced
     }
 
-    pub(super) fn feature_level(&self, by: u32) -> u32 {
-        let quorum = self.nodes[&by].quorum.as_ref();
+    pub(super) fn feature_level(&self, observer: u32) -> u32 {
+        let quorum = self.nodes[&observer].quorum.as_ref();
         quorum.expect("it is up").image().feature_level()
     }
 
@@ -233,12 +233,18 @@ impl Cluster {
 
     /// Makes a broker propose its own decommissioning.
     pub(super) fn leave(&mut self, broker: u32) {
-        let (id, duty) = (BrokerId(broker), Duty::Leaving);
-        self.propose(broker, &Command::SetDuty { broker: id, duty });
+        let (id, admin_state) = (BrokerId(broker), AdminState::Leaving);
+        self.propose(
+            broker,
+            &Command::SetAdminState {
+                broker: id,
+                admin_state,
+            },
+        );
     }
 
     /// Like [`Cluster::leave`], repeated until a leader has committed it.
-    pub(super) fn keep_leaving(&mut self, broker: u32) {
+    pub(super) fn request_leave_until_committed(&mut self, broker: u32) {
         self.leaving.insert(broker);
     }
 
@@ -250,10 +256,16 @@ impl Cluster {
             .leaving
             .iter()
             .filter_map(|id| quorum.image().broker(BrokerId(*id)));
-        let staying = known.filter(|broker| broker.duty != Duty::Leaving);
+        let staying = known.filter(|broker| broker.admin_state != AdminState::Leaving);
         if let Some(broker) = staying.map(|broker| broker.id).min() {
-            let duty = Duty::Leaving;
-            self.propose(via, &Command::SetDuty { broker, duty });
+            let admin_state = AdminState::Leaving;
+            self.propose(
+                via,
+                &Command::SetAdminState {
+                    broker,
+                    admin_state,
+                },
+            );
         }
     }
 
@@ -277,22 +289,22 @@ impl Cluster {
         let node = self.nodes.get_mut(&broker).unwrap();
         node.disk.inject(Fault::once(SimOp::Rename));
         let quorum = node.quorum.as_mut().unwrap();
-        quorum.log.compact_from(0);
+        quorum.log.set_compaction_threshold(0);
         let context = Context {
             now_ms: self.now_ms,
             random: 0,
         };
-        quorum.turn(&context, []).unwrap_err()
+        quorum.step(&context, []).unwrap_err()
     }
 
-    /// Whether `broker` is retired in the image of `by`.
-    pub(super) fn is_retired(&self, by: u32, broker: u32) -> bool {
-        let image = self.nodes[&by].quorum.as_ref().unwrap().image();
+    /// Whether `broker` is retired in the image of `observer`.
+    pub(super) fn is_retired(&self, observer: u32, broker: u32) -> bool {
+        let image = self.nodes[&observer].quorum.as_ref().unwrap().image();
         image.retired(storage(broker)) == Some(BrokerId(broker))
     }
 
     /// Returns the index of a broker's snapshot.
-    pub(super) fn start(&self, broker: u32) -> u64 {
+    pub(super) fn snapshot_index(&self, broker: u32) -> u64 {
         self.nodes[&broker]
             .quorum
             .as_ref()
@@ -302,10 +314,10 @@ impl Cluster {
             .index
     }
 
-    pub(super) fn cut_off(&mut self, broker: u32, is_cut: bool) {
-        match is_cut {
-            true => self.alone.insert(broker),
-            false => self.alone.remove(&broker),
+    pub(super) fn isolate(&mut self, broker: u32, is_isolated: bool) {
+        match is_isolated {
+            true => self.isolated.insert(broker),
+            false => self.isolated.remove(&broker),
         };
     }
 
@@ -322,19 +334,19 @@ impl Cluster {
     /// Advances the simulation by `ms`.
     pub(super) fn run(&mut self, ms: u64, faults: Faults) {
         let end_ms = self.now_ms + ms;
-        self.cut.clear();
+        self.cut_links.clear();
         while self.now_ms < end_ms {
             self.now_ms += STEP_MS;
-            self.strike(faults);
+            self.inject_faults(faults);
             self.deliver(faults);
             for broker in 1..=self.nodes.len() as u32 {
-                self.start_again(broker);
-                self.turn(broker, Vec::new());
-                self.return_if_fenced(broker);
+                self.restart_if_due(broker);
+                self.step(broker, Vec::new());
+                self.unfence_if_fenced(broker);
             }
-            let broker = 1 + self.below(self.nodes.len() as u64) as u32;
-            if self.below(5) == 0 {
-                let count = 1 + self.below(100) as u32;
+            let broker = 1 + self.random_below(self.nodes.len() as u64) as u32;
+            if self.random_below(5) == 0 {
+                let count = 1 + self.random_below(100) as u32;
                 self.propose(broker, &Command::from(AllocateProducerIds { count }));
                 self.repeat_leaving(broker);
             }
@@ -342,7 +354,7 @@ impl Cluster {
     }
 
     /// Proposes to unfence a fenced broker, as a real one does.
-    fn return_if_fenced(&mut self, broker: u32) {
+    fn unfence_if_fenced(&mut self, broker: u32) {
         let quorum = self.nodes[&broker].quorum.as_ref();
         let Some(known) = quorum.and_then(|quorum| quorum.image().broker(BrokerId(broker))) else {
             return;
@@ -350,30 +362,30 @@ impl Cluster {
         let leader = quorum.and_then(|quorum| quorum.leader);
         if let Some(leader) = leader.filter(|_| known.fenced && self.now_ms % 500 == 1) {
             let (broker, epoch) = (known.id, known.epoch);
-            let back = Command::UnfenceBroker(Peer { broker, epoch });
-            self.propose(leader.0, &back);
+            let unfence = Command::UnfenceBroker(Peer { broker, epoch });
+            self.propose(leader.0, &unfence);
         }
     }
 
-    fn strike(&mut self, faults: Faults) {
+    fn inject_faults(&mut self, faults: Faults) {
         let brokers = self.nodes.len() as u64;
         let (one, other) = (
-            1 + self.below(brokers) as u32,
-            1 + self.below(brokers) as u32,
+            1 + self.random_below(brokers) as u32,
+            1 + self.random_below(brokers) as u32,
         );
-        if self.strikes(faults.cut) {
-            self.cut.insert((one, other));
+        if self.chance(faults.link_cut) {
+            self.cut_links.insert((one, other));
         }
-        if self.strikes(faults.cut) {
-            self.cut.clear();
+        if self.chance(faults.link_cut) {
+            self.cut_links.clear();
         }
-        let survival = Survival::Seeded(self.below(u64::MAX));
-        let away_ms = self.below(5_000);
-        let back_ms = self.now_ms + away_ms;
+        let survival = Survival::Seeded(self.random_below(u64::MAX));
+        let downtime_ms = self.random_below(5_000);
+        let resume_ms = self.now_ms + downtime_ms;
         let (power, killed, stopped) = (
-            self.strikes(faults.power),
-            self.strikes(faults.killed),
-            self.strikes(faults.stopped),
+            self.chance(faults.power_loss),
+            self.chance(faults.killed),
+            self.chance(faults.paused),
         );
         let node = self.nodes.get_mut(&one).unwrap();
         if power || killed {
@@ -384,15 +396,15 @@ impl Cluster {
             };
             node.disk = node.disk.crash(survival);
             node.quorum = None;
-            node.back_ms = back_ms;
+            node.resume_ms = resume_ms;
         } else if stopped {
-            node.back_ms = back_ms;
+            node.resume_ms = resume_ms;
         }
     }
 
-    fn start_again(&mut self, broker: u32) {
+    fn restart_if_due(&mut self, broker: u32) {
         let node = self.nodes.get_mut(&broker).unwrap();
-        if node.quorum.is_none() && node.back_ms <= self.now_ms {
+        if node.quorum.is_none() && node.resume_ms <= self.now_ms {
             let disk = Arc::new(node.disk.clone());
             let quorum = Quorum::open(disk, BrokerId(broker)).unwrap();
             assert!(quorum.applied <= node.applied.max(quorum.log.start().index));
@@ -405,26 +417,26 @@ impl Cluster {
         let later = self.network.split_off(&(self.now_ms + 1, 0));
         for (_, envelope) in std::mem::replace(&mut self.network, later) {
             let Envelope { from, to, message } = envelope;
-            if self.strikes(faults.repeated) {
+            if self.chance(faults.duplicated) {
                 let message = message.clone();
-                self.post(from, to, message);
+                self.enqueue(from, to, message);
             }
-            let is_cut = self.cut.contains(&(from, to))
-                || self.alone.contains(&from)
-                || self.alone.contains(&to)
-                || self.deaf.contains(&to);
-            let is_lost = self.strikes(faults.lost) || is_cut;
+            let is_cut = self.cut_links.contains(&(from, to))
+                || self.isolated.contains(&from)
+                || self.isolated.contains(&to)
+                || self.receive_blocked.contains(&to);
+            let is_lost = self.chance(faults.lost) || is_cut;
             if !is_lost {
                 let from = BrokerId(from);
-                self.turn(to, vec![Input::Message { from, message }]);
+                self.step(to, vec![Input::Message { from, message }]);
             }
         }
     }
 
-    fn post(&mut self, from: u32, to: u32, message: Message) {
-        let delay_ms = match self.below(20) {
-            0 => self.below(500),
-            _ => self.below(5),
+    fn enqueue(&mut self, from: u32, to: u32, message: Message) {
+        let delay_ms = match self.random_below(20) {
+            0 => self.random_below(500),
+            _ => self.random_below(5),
         };
         self.sent += 1;
         let message = Message::decode(message.encode().into()).unwrap();
@@ -435,45 +447,57 @@ impl Cluster {
 
     fn propose(&mut self, broker: u32, command: &Command) {
         if let Some(quorum) = &self.nodes[&broker].quorum {
-            let command = EncodedCommand::of(command, quorum.image()).unwrap();
+            let command = EncodedCommand::encode(command, quorum.image()).unwrap();
             let ticket = Ticket(0);
-            self.turn(broker, vec![Input::Propose { ticket, command }]);
+            self.step(broker, vec![Input::Propose { ticket, command }]);
         }
     }
 
-    fn turn(&mut self, broker: u32, inputs: Vec<Input>) {
+    fn step(&mut self, broker: u32, inputs: Vec<Input>) {
         let context = Context {
             now_ms: self.now_ms,
-            random: self.below(u64::MAX),
+            random: self.random_below(u64::MAX),
         };
         let compacts_often = self.compacts_often;
         let node = self.nodes.get_mut(&broker).unwrap();
         // A paused process would receive its messages on resuming. Here they are lost, which is
         // harsher.
-        let Some(quorum) = node.quorum.as_mut().filter(|_| node.back_ms <= self.now_ms) else {
+        let Some(quorum) = node
+            .quorum
+            .as_mut()
+            .filter(|_| node.resume_ms <= self.now_ms)
+        else {
             return;
         };
         if compacts_often {
-            quorum.log.compact_from(100);
+            quorum.log.set_compaction_threshold(100);
         }
-        let outputs = quorum.turn(&context, inputs).unwrap();
+        let outputs = quorum.step(&context, inputs).unwrap();
         for output in outputs {
             match output {
-                Output::Send { to, message } => self.post(broker, to.0, message),
-                Output::Decided { at, result } => self.decided_at(broker, at, &result),
-                Output::Placed { .. } | Output::NotLeader { .. } => {}
+                Output::Send { to, message } => self.enqueue(broker, to.0, message),
+                Output::Committed {
+                    position: at,
+                    result,
+                } => self.record_commit(broker, at, &result),
+                Output::Appended { .. } | Output::NotLeader { .. } => {}
             }
         }
         self.check(&context, broker);
     }
 
-    fn decided_at(&mut self, broker: u32, at: Position, result: &Option<Result<Applied, Refused>>) {
-        let told = (at.term, format!("{result:?}"));
-        writeln!(self.trace, "{} {broker} {at:?} {}", self.now_ms, told.1).unwrap();
+    fn record_commit(
+        &mut self,
+        broker: u32,
+        at: Position,
+        result: &Option<Result<Applied, Rejected>>,
+    ) {
+        let outcome = (at.term, format!("{result:?}"));
+        writeln!(self.trace, "{} {broker} {at:?} {}", self.now_ms, outcome.1).unwrap();
         let last = self.committed.last_key_value().map_or(0, |(last, _)| *last);
         self.committed_at.insert(self.now_ms, last.max(at.index));
-        let known = self.committed.entry(at.index).or_insert(told.clone());
-        assert_eq!(*known, told, "broker {broker} at {at:?}");
+        let known = self.committed.entry(at.index).or_insert(outcome.clone());
+        assert_eq!(*known, outcome, "broker {broker} at {at:?}");
     }
 
     fn check(&mut self, context: &Context, broker: u32) {
@@ -484,8 +508,8 @@ impl Cluster {
             "the applied index never decreases"
         );
         node.applied = quorum.applied;
-        if let Some(informed_ms) = quorum.status(context).informed_ms {
-            let before = self.committed_at.range(..informed_ms).next_back();
+        if let Some(fresh_as_of_ms) = quorum.status(context).fresh_as_of_ms {
+            let before = self.committed_at.range(..fresh_as_of_ms).next_back();
             let committed = before.map_or(0, |(_, index)| *index);
             assert!(
                 quorum.applied >= committed,
@@ -495,16 +519,25 @@ impl Cluster {
         if !matches!(quorum.role, Role::Leader(_)) {
             return;
         }
-        let leader = *self.leaders.entry(quorum.ballot.term()).or_insert(broker);
-        assert_eq!(leader, broker, "two lead in term {}", quorum.ballot.term());
+        let leader = *self
+            .leaders
+            .entry(quorum.hard_state.term())
+            .or_insert(broker);
+        assert_eq!(
+            leader,
+            broker,
+            "two lead in term {}",
+            quorum.hard_state.term()
+        );
         if let Some((&index, &(term, _))) = self.committed.last_key_value()
-            && quorum.ballot.term() >= term
+            && quorum.hard_state.term() >= term
         {
-            let has = quorum.log.position(index);
-            let is_newest = self.leaders.last_key_value() == Some((&quorum.ballot.term(), &broker));
+            let position = quorum.log.position(index);
+            let is_newest =
+                self.leaders.last_key_value() == Some((&quorum.hard_state.term(), &broker));
             assert!(
                 !is_newest
-                    || has == Some(Position { term, index })
+                    || position == Some(Position { term, index })
                     || index < quorum.log.start().index,
                 "the leader {broker} lacks the committed entry {index}"
             );
@@ -515,7 +548,7 @@ impl Cluster {
     pub(super) fn check_recovered(&mut self) {
         let last = *self.committed.last_key_value().unwrap().0;
         let first = self.status(1);
-        assert_eq!(first.voters.present.len(), self.nodes.len());
+        assert_eq!(first.voters.current.len(), self.nodes.len());
         for broker in 1..=self.nodes.len() as u32 {
             let status = self.status(broker);
             assert_eq!((status.leader, status.term), (first.leader, first.term));
@@ -528,7 +561,7 @@ impl Cluster {
                 "broker {broker} has no recent confirmation"
             );
             assert!(self.has_lease(broker), "broker {broker} has no lease");
-            assert!(status.informed_ms.unwrap() + 3_000 > self.now_ms);
+            assert!(status.fresh_as_of_ms.unwrap() + 3_000 > self.now_ms);
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::cluster::{Cluster, Faults};
 use super::seeds;
 use crate::ids::BrokerId;
-use crate::limits::{QUORUM_PATIENCE_MS_MIN, QUORUM_SESSION_MS, QUORUM_VOTER_REPLACE_MS};
+use crate::limits::{QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_SESSION_MS, QUORUM_VOTER_REPLACE_MS};
 use crate::metadata::SAFETY_LEVEL;
 use crate::quorum::Voters;
 
@@ -14,7 +14,10 @@ fn settled(seed: u64, brokers: u32) -> Cluster {
 }
 
 fn voters(cluster: &Cluster, broker: u32) -> Vec<u32> {
-    let Voters { present, former } = cluster.status(broker).voters;
+    let Voters {
+        current: present,
+        outgoing: former,
+    } = cluster.status(broker).voters;
     assert!(former.is_empty(), "the change is not finished");
     present.iter().map(|id| id.0).collect()
 }
@@ -36,9 +39,9 @@ fn removed_voters_elect_a_leader_if_the_remaining_one_missed_their_removal() {
         cluster.leave(1);
         run_until(&mut cluster, |it| it.status(1).voters.all().len() == 1);
         let remaining = voters(&cluster, 1)[0];
-        cluster.cut_off(remaining, true);
+        cluster.isolate(remaining, true);
         cluster.run(3_000, Faults::NONE);
-        cluster.cut_off(remaining, false);
+        cluster.isolate(remaining, false);
         cluster.run(10_000, Faults::NONE);
         let leader = cluster.status(remaining).leader;
         assert_eq!(leader, Some(BrokerId(remaining)), "seed {seed}");
@@ -57,13 +60,16 @@ fn voters_shrink_and_leaders_resign_under_random_faults() {
             cluster.resign(cluster.last_leader());
             cluster.run(2_000, Faults::ALL);
             let leader = staying.iter().position(|id| *id == cluster.last_leader());
-            cluster.keep_leaving(staying.remove(leader.unwrap_or(0)));
+            cluster.request_leave_until_committed(staying.remove(leader.unwrap_or(0)));
             cluster.run(5_000, Faults::ALL);
         }
         cluster.run(20_000, Faults::NONE);
-        let decided = cluster.decided();
+        let committed = cluster.committed_count();
         cluster.run(2_000, Faults::NONE);
-        assert!(cluster.decided() > decided, "seed {seed}: no commits");
+        assert!(
+            cluster.committed_count() > committed,
+            "seed {seed}: no commits"
+        );
         let leader = cluster.last_leader();
         assert!(staying.contains(&leader), "seed {seed}");
         for broker in staying {
@@ -75,34 +81,37 @@ fn voters_shrink_and_leaders_resign_under_random_faults() {
 
 #[test]
 fn a_broker_that_receives_nothing_stays_fenced() {
-    for (role, deaf) in [("leader", 1), ("voter", 2), ("learner", 4)] {
+    for (role, blocked) in [("leader", 1), ("voter", 2), ("learner", 4)] {
         let mut cluster = settled(2, 4);
         assert_eq!(voters(&cluster, 1), [1, 2, 3]);
-        cluster.deaf.insert(deaf);
-        let fenced_ms = run_until(&mut cluster, |it| it.is_fenced(3, deaf));
+        cluster.receive_blocked.insert(blocked);
+        let fenced_ms = run_until(&mut cluster, |it| it.is_fenced(3, blocked));
         assert!(fenced_ms < 3 * QUORUM_SESSION_MS, "{role}: {fenced_ms} ms");
-        assert_eq!(cluster.status(deaf).confirmed_ms, None, "{role}");
+        assert_eq!(cluster.status(blocked).confirmed_ms, None, "{role}");
         for _ in 0..200 {
             cluster.run(100, Faults::NONE);
-            assert!(cluster.is_fenced(3, deaf), "{role}");
+            assert!(cluster.is_fenced(3, blocked), "{role}");
         }
-        assert_eq!(cluster.status(deaf).leader, None, "{role}");
-        cluster.deaf.clear();
-        run_until(&mut cluster, |it| !it.is_fenced(3, deaf));
+        assert_eq!(cluster.status(blocked).leader, None, "{role}");
+        cluster.receive_blocked.clear();
+        run_until(&mut cluster, |it| !it.is_fenced(3, blocked));
     }
 }
 
 #[test]
 fn a_broker_that_returns_has_no_lease_until_it_is_unfenced() {
     for seed in 0..20 {
-        for away in [1, 2, 4] {
+        for isolated in [1, 2, 4] {
             let mut cluster = settled(seed, 4);
-            cluster.cut_off(away, true);
-            run_until(&mut cluster, |it| it.is_fenced(3, away));
-            cluster.cut_off(away, false);
-            run_until(&mut cluster, |it| it.has_lease(away));
+            cluster.isolate(isolated, true);
+            run_until(&mut cluster, |it| it.is_fenced(3, isolated));
+            cluster.isolate(isolated, false);
+            run_until(&mut cluster, |it| it.has_lease(isolated));
             let leader = cluster.last_leader();
-            assert!(!cluster.is_fenced(leader, away), "seed {seed}, {away}");
+            assert!(
+                !cluster.is_fenced(leader, isolated),
+                "seed {seed}, {isolated}"
+            );
         }
     }
 }
@@ -115,7 +124,9 @@ fn a_leader_that_resigns_or_leaves_is_succeeded_without_an_election_timeout() {
             let mut cluster = settled(seed, 4);
             if is_leaving {
                 cluster.leave(1);
-                run_until(&mut cluster, |it| !it.status(1).voters.has(BrokerId(1)));
+                run_until(&mut cluster, |it| {
+                    !it.status(1).voters.contains(BrokerId(1))
+                });
             } else {
                 assert!(cluster.resign(1));
             }
@@ -123,7 +134,10 @@ fn a_leader_that_resigns_or_leaves_is_succeeded_without_an_election_timeout() {
         };
         let mut times_ms: Vec<u64> = (0..11).map(transfer).collect();
         times_ms.sort_unstable();
-        assert!(times_ms[5] < QUORUM_PATIENCE_MS_MIN / 5, "{times_ms:?}");
+        assert!(
+            times_ms[5] < QUORUM_ELECTION_TIMEOUT_MS_MIN / 5,
+            "{times_ms:?}"
+        );
     }
 }
 
@@ -149,10 +163,10 @@ fn leadership_is_not_transferred_to_an_older_version() {
 }
 
 #[test]
-fn the_leader_raises_the_feature_level_once_every_broker_of_several_supports_it() {
-    let mut alone = Cluster::with_followers_at(1, 1, SAFETY_LEVEL - 1);
-    alone.run(5_000, Faults::NONE);
-    assert!(alone.feature_level(1) < SAFETY_LEVEL);
+fn the_leader_raises_the_feature_level_once_all_brokers_support_it() {
+    let mut single = Cluster::with_followers_at(1, 1, SAFETY_LEVEL - 1);
+    single.run(5_000, Faults::NONE);
+    assert!(single.feature_level(1) < SAFETY_LEVEL);
     let mut cluster = Cluster::with_followers_at(1, 3, SAFETY_LEVEL - 1);
     for broker in [2, 3] {
         cluster.run(5_000, Faults::NONE);
@@ -167,7 +181,7 @@ fn the_leader_raises_the_feature_level_once_every_broker_of_several_supports_it(
 #[test]
 fn the_leader_reports_last_contact_and_lag_of_each_voter() {
     let mut cluster = settled(1, 3);
-    cluster.cut_off(2, true);
+    cluster.isolate(2, true);
     cluster.run(5_000, Faults::NONE);
     let progress = cluster.status(1).progress;
     let silent_ms = |id| cluster.now_ms() - progress[&BrokerId(id)].responded_ms.unwrap();
@@ -181,12 +195,12 @@ fn the_leader_reports_last_contact_and_lag_of_each_voter() {
 fn a_learner_replaces_a_dead_voter() {
     for (brokers, expected) in [(3, [1, 2, 3]), (4, [1, 3, 4])] {
         let mut cluster = settled(1, brokers);
-        cluster.cut_off(2, true);
+        cluster.isolate(2, true);
         cluster.run(QUORUM_VOTER_REPLACE_MS - 1_000, Faults::NONE);
         assert_eq!(voters(&cluster, 1), [1, 2, 3]);
         cluster.run(4_000, Faults::NONE);
         assert_eq!(voters(&cluster, 1), expected);
-        cluster.cut_off(2, false);
+        cluster.isolate(2, false);
         cluster.run(5_000, Faults::NONE);
         assert_eq!(voters(&cluster, 2), expected);
     }
@@ -195,10 +209,10 @@ fn a_learner_replaces_a_dead_voter() {
 #[test]
 fn voters_do_not_shrink_to_a_broker_that_is_down() {
     let mut cluster = settled(1, 3);
-    cluster.cut_off(2, true);
+    cluster.isolate(2, true);
     cluster.run(2_000, Faults::NONE);
-    cluster.keep_leaving(1);
-    cluster.keep_leaving(3);
+    cluster.request_leave_until_committed(1);
+    cluster.request_leave_until_committed(3);
     cluster.run(10_000, Faults::NONE);
     assert!(cluster.status(cluster.last_leader()).leader.is_some());
 }

@@ -8,7 +8,7 @@ use crate::replica::local::LocalLog;
 
 /// The outcome of comparing a follower's log with its leader's.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Agreement {
+pub enum LogMatch {
     /// The leader has not responded yet, or the follower is truncating.
     #[default]
     Unknown,
@@ -26,12 +26,12 @@ pub enum Agreement {
 }
 
 /// Returns the offset to truncate to, or the reason the follower cannot.
-pub(super) fn plan(local: &LocalLog, diverged: &Diverged) -> Result<Offset, Agreement> {
+pub(super) fn plan(local: &LocalLog, diverged: &Diverged) -> Result<Offset, LogMatch> {
     let (from, committed) = (first_difference(local, diverged), local.committed.end());
     if from < committed {
-        Err(Agreement::LeaderLacks { from, committed })
+        Err(LogMatch::LeaderLacks { from, committed })
     } else if from < local.log.local_start() {
-        Err(Agreement::DiffersBelowStart)
+        Err(LogMatch::DiffersBelowStart)
     } else {
         Ok(from)
     }
@@ -47,7 +47,7 @@ pub(super) fn apply(
     local.log.truncate(end)?;
     let has_more = local.log.end() < end || local.log.last_epoch().is_some();
     if diverged.epoch.is_none() && has_more {
-        local.begin_anew(diverged.log_start, end, &diverged.producers)?;
+        local.reset(diverged.log_start, end, &diverged.producers)?;
     }
     Ok(())
 }
@@ -59,7 +59,7 @@ fn first_difference(local: &LocalLog, diverged: &Diverged) -> Offset {
     };
     let log = &local.log;
     match log.epoch_end(epoch) {
-        Some((own, end)) if own == epoch => end.min(diverged.end),
+        Some((local_epoch, end)) if local_epoch == epoch => end.min(diverged.end),
         // An earlier epoch, which the next fetch checks with the leader.
         Some((_, end)) => end,
         // All local records are from later epochs.

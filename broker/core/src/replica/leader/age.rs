@@ -3,7 +3,7 @@
 use headwater_record::Batch;
 use headwater_settings::MESSAGE_BYTES_MAX;
 
-use crate::replica::Refusal;
+use crate::replica::Rejection;
 
 /// Kafka's value for a record without a timestamp.
 const NO_TIMESTAMP: i64 = -1;
@@ -14,7 +14,7 @@ pub(super) fn check_age(
     batch: &Batch,
     behind_ms_max: Option<u64>,
     now_ms: i64,
-) -> Result<(), Refusal> {
+) -> Result<(), Rejection> {
     let Some(behind_ms_max) = behind_ms_max else {
         return Ok(());
     };
@@ -29,7 +29,7 @@ pub(super) fn check_age(
         Err(_) => Some(batch.header().base_timestamp_ms).filter(is_set),
     };
     match smallest.filter(|ms| *ms < now_ms.saturating_sub_unsigned(behind_ms_max)) {
-        Some(timestamp_ms) => Err(Refusal::TimestampBehind {
+        Some(timestamp_ms) => Err(Rejection::TimestampBehind {
             timestamp_ms,
             behind_ms_max,
         }),

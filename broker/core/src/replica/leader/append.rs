@@ -4,21 +4,21 @@ use headwater_log::{AppendedBatch, ProducerCheck};
 
 use super::Leader;
 use super::age::check_age;
-use super::duplicate::{check_resume, is_sent_again};
+use super::duplicate::{check_resume, is_retry};
 use crate::limits::{APPEND_WAIT_MS_MAX, PRODUCER_BATCHES_UNACKED_MAX};
-use crate::replica::effect::{Acks, Append, Outcome, Output, Refusal, TurnContext};
 use crate::replica::local::LocalLog;
+use crate::replica::messages::{Acks, Append, Outcome, Output, Rejection, StepContext};
 
 impl Leader {
     pub(in crate::replica) fn append(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         append: Append,
         outputs: &mut Vec<Output>,
     ) {
         if !self.may_acknowledge(local, context, append.acks) {
-            outputs.push(Output::Complete(append.ticket, Err(Refusal::NotLeader)));
+            outputs.push(Output::Complete(append.ticket, Err(Rejection::NotLeader)));
             return;
         }
         if let Some(waiting) = &mut self.epoch_pending {
@@ -26,7 +26,7 @@ impl Leader {
             return;
         }
         if !local.log.may_append(self.epoch) && !local.failed {
-            local.begin_epoch(self.epoch, outputs);
+            local.start_epoch(self.epoch, outputs);
             self.epoch_pending = Some([append].into());
             return;
         }
@@ -42,7 +42,7 @@ impl Leader {
     pub(super) fn fail_overdue(
         &mut self,
         local: &LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
         let wait_ms_max = match self.in_sync.count() < local.config.min_in_sync {
@@ -54,10 +54,10 @@ impl Leader {
     }
 
     /// Appends the batches that waited for the new epoch to be durable.
-    pub(in crate::replica) fn epoch_begun(
+    pub(in crate::replica) fn on_epoch_started(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
         for append in self.epoch_pending.take().unwrap_or_default() {
@@ -71,20 +71,20 @@ impl Leader {
     fn try_append(
         &mut self,
         local: &mut LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         append: &Append,
         outputs: &mut Vec<Output>,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         if local.failed {
-            return Err(Refusal::StorageFailed);
+            return Err(Rejection::StorageFailed);
         }
         if let Some(order) = append.order
             && !self.windows.is_next(order)
         {
-            return Err(Refusal::OrderBroken);
+            return Err(Rejection::OrderBroken);
         }
         check_batch(local, context, append)?;
-        let obstacle = self.obstacle(local, context, append);
+        let transient_error = self.transient_error(local, context, append);
         match self.check_sequence(local, context, append) {
             Ok(None) => {}
             Ok(Some(appended)) => {
@@ -96,22 +96,23 @@ impl Leader {
             // Its predecessor hit the same transient error, and both will be resent in order.
             // librdkafka would treat a sequence gap as a lost batch and resend everything in flight
             // under a new epoch, duplicating what was already stored.
-            Err(Refusal::OutOfOrder { .. } | Refusal::UnknownProducer) if obstacle.is_some() => {}
-            Err(refusal) => return Err(refusal),
+            Err(Rejection::OutOfOrder { .. } | Rejection::UnknownProducer)
+                if transient_error.is_some() => {}
+            Err(rejection) => return Err(rejection),
         }
         // After the duplicate check, because a stored batch may have become too old when it is retried.
         check_age(
             &append.batch,
-            local.config.timestamp_behind_ms_max,
+            local.config.timestamp_age_ms_max,
             context.now.wall_ms,
         )?;
-        if let Some(obstacle) = obstacle {
-            return Err(obstacle);
+        if let Some(transient_error) = transient_error {
+            return Err(transient_error);
         }
         if let Some(expected) = append.expected_offset
             && expected != local.log.end()
         {
-            return Err(Refusal::OffsetMismatch {
+            return Err(Rejection::OffsetMismatch {
                 expected,
                 actual: local.log.end(),
             });
@@ -121,30 +122,30 @@ impl Leader {
                 appended,
                 duplicate: false,
             }),
-            Err(error) if error.is_full() => Err(Refusal::StorageFull),
+            Err(error) if error.is_full() => Err(Rejection::StorageFull),
             Err(error) => {
                 local.storage_failed(error, outputs);
-                Err(Refusal::StorageFailed)
+                Err(Rejection::StorageFailed)
             }
         }
     }
 
     /// Returns a temporary condition that blocks this append, if any.
-    fn obstacle(
+    fn transient_error(
         &self,
         local: &LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         append: &Append,
-    ) -> Option<Refusal> {
+    ) -> Option<Rejection> {
         let producer = append.batch.header().producer;
         let (in_sync, min) = (self.in_sync.count(), local.config.min_in_sync);
         if producer.is_some_and(|producer| self.waiting.is_at_limit(producer.id)) {
             let max = PRODUCER_BATCHES_UNACKED_MAX;
-            Some(Refusal::TooManyUnacked { max })
+            Some(Rejection::TooManyUnacked { max })
         } else if local.is_full(context) {
-            Some(Refusal::StorageFull)
+            Some(Rejection::StorageFull)
         } else if append.acks == Acks::All && in_sync < min {
-            Some(Refusal::NotEnoughReplicas { in_sync, min })
+            Some(Rejection::NotEnoughReplicas { in_sync, min })
         } else {
             None
         }
@@ -154,9 +155,9 @@ impl Leader {
     fn check_sequence(
         &self,
         local: &LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         append: &Append,
-    ) -> Result<Option<AppendedBatch>, Refusal> {
+    ) -> Result<Option<AppendedBatch>, Rejection> {
         match local.log.check_producer(&append.batch, context.now) {
             ProducerCheck::Fresh => {}
             ProducerCheck::Duplicate(appended) => return Ok(Some(appended)),
@@ -164,31 +165,31 @@ impl Leader {
                 base_sequence,
                 stored,
             } => {
-                let stored = stored.filter(|stored| is_sent_again(&local.log, append, stored));
-                let reused = Refusal::SequenceReused { base_sequence };
+                let stored = stored.filter(|stored| is_retry(&local.log, append, stored));
+                let reused = Rejection::SequenceReused { base_sequence };
                 return stored.map(Some).ok_or(reused);
             }
             ProducerCheck::OutOfOrder { expected, got } => {
-                return Err(Refusal::OutOfOrder { expected, got });
+                return Err(Rejection::OutOfOrder { expected, got });
             }
             ProducerCheck::Fenced { current_epoch } => {
-                return Err(Refusal::Fenced { current_epoch });
+                return Err(Rejection::Fenced { current_epoch });
             }
             ProducerCheck::Unknown {
                 may_have_expired,
-                has_capacity: has_room,
+                has_capacity,
             } => {
                 let is_new = self.in_sync.partition_epoch() == 0;
                 check_resume(append, may_have_expired, is_new)?;
                 // The producer's first batch may have been rejected for the same reason, and must
                 // not be overtaken.
-                if !has_room {
+                if !has_capacity {
                     let max = local.config.log.producers_max;
-                    return Err(Refusal::TooManyProducers { max });
+                    return Err(Rejection::TooManyProducers { max });
                 }
             }
             ProducerCheck::TooManyProducers { max } => {
-                return Err(Refusal::TooManyProducers { max });
+                return Err(Rejection::TooManyProducers { max });
             }
         }
         Ok(None)
@@ -196,17 +197,17 @@ impl Leader {
 }
 
 /// Runs the checks that need only the batch and the topic's settings.
-fn check_batch(local: &LocalLog, context: &TurnContext, append: &Append) -> Result<(), Refusal> {
+fn check_batch(local: &LocalLog, context: &StepContext, append: &Append) -> Result<(), Rejection> {
     let header = append.batch.header();
     if header.is_control() {
-        return Err(Refusal::ControlBatch);
+        return Err(Rejection::ControlBatch);
     }
     if header.is_transactional() {
-        return Err(Refusal::Transactional);
+        return Err(Rejection::Transactional);
     }
     let max = local.config.message_bytes_max;
     if header.size_bytes > max {
-        return Err(Refusal::TooLarge {
+        return Err(Rejection::TooLarge {
             got: header.size_bytes,
             max,
         });
@@ -214,7 +215,7 @@ fn check_batch(local: &LocalLog, context: &TurnContext, append: &Append) -> Resu
     let ahead_ms_max = local.config.timestamp_ahead_ms_max;
     let latest_ms = context.now.wall_ms.saturating_add_unsigned(ahead_ms_max);
     if header.max_timestamp_ms > latest_ms {
-        return Err(Refusal::TimestampAhead {
+        return Err(Rejection::TimestampAhead {
             timestamp_ms: header.max_timestamp_ms,
             ahead_ms_max,
         });

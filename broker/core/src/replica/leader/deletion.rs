@@ -6,9 +6,9 @@ use headwater_record::Offset;
 
 use crate::ids::Peer;
 use crate::limits::REPLICA_LAG_MS_MAX;
-use crate::replica::effect::{Outcome, Output, Refusal, Ticket};
+use crate::replica::messages::{Outcome, Output, Rejection, Ticket};
 
-struct Pending {
+struct PendingDeletion {
     before: Offset,
     ticket: Ticket,
     since_ms: u64,
@@ -17,13 +17,13 @@ struct Pending {
 /// Pending requests, and the log starts that followers have reported.
 #[derive(Default)]
 pub(super) struct Deletions {
-    pending: VecDeque<Pending>,
+    pending: VecDeque<PendingDeletion>,
     starts: BTreeMap<Peer, Offset>,
 }
 
 impl Deletions {
     pub(super) fn push(&mut self, before: Offset, ticket: Ticket, since_ms: u64) {
-        self.pending.push_back(Pending {
+        self.pending.push_back(PendingDeletion {
             before,
             ticket,
             since_ms,
@@ -34,12 +34,12 @@ impl Deletions {
         self.pending.is_empty()
     }
 
-    pub(super) fn report(&mut self, by: Peer, log_start: Offset) {
-        self.starts.insert(by, log_start);
+    pub(super) fn report(&mut self, follower: Peer, log_start: Offset) {
+        self.starts.insert(follower, log_start);
     }
 
     /// Called on each role update, after which followers repeat their reports.
-    pub(super) fn forget_reports(&mut self) {
+    pub(super) fn clear_reports(&mut self) {
         self.starts.clear();
     }
 
@@ -47,7 +47,7 @@ impl Deletions {
     /// timed out.
     pub(super) fn complete(
         &mut self,
-        own_start: Offset,
+        leader_start: Offset,
         followers: impl Iterator<Item = Peer>,
         now_ms: u64,
         outputs: &mut Vec<Output>,
@@ -56,12 +56,12 @@ impl Deletions {
             return;
         }
         let starts = followers.map(|peer| self.starts.get(&peer).copied().unwrap_or_default());
-        let low_watermark = starts.fold(own_start, Offset::min);
+        let low_watermark = starts.fold(leader_start, Offset::min);
         self.pending.retain(|pending| {
             let is_overdue = now_ms.saturating_sub(pending.since_ms) > REPLICA_LAG_MS_MAX;
             let result = match pending.before <= low_watermark {
-                true => Ok(Outcome::StartMoved(own_start)),
-                false if is_overdue => Err(Refusal::OutcomeUnknown),
+                true => Ok(Outcome::StartMoved(leader_start)),
+                false if is_overdue => Err(Rejection::OutcomeUnknown),
                 false => return true,
             };
             outputs.push(Output::Complete(pending.ticket, result));
@@ -69,8 +69,9 @@ impl Deletions {
         });
     }
 
-    pub(super) fn give_up(&mut self, outputs: &mut Vec<Output>) {
-        let unknown = |it: Pending| Output::Complete(it.ticket, Err(Refusal::OutcomeUnknown));
+    pub(super) fn fail_all(&mut self, outputs: &mut Vec<Output>) {
+        let unknown =
+            |it: PendingDeletion| Output::Complete(it.ticket, Err(Rejection::OutcomeUnknown));
         outputs.extend(self.pending.drain(..).map(unknown));
     }
 }

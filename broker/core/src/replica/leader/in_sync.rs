@@ -15,12 +15,12 @@ use crate::monitor::FollowerLag;
 /// While a proposal is pending, both the followers being added and those being removed count as
 /// members. Whichever ISR the metadata has, all its members thus have every committed record.
 #[derive(Default)]
-pub(super) struct InSync {
+pub(super) struct IsrTracker {
     /// The partition epoch in the metadata.
     partition_epoch: u32,
     followers: BTreeMap<Peer, Follower>,
     /// The pending ISR proposal, based on that partition epoch.
-    asked: Option<Vec<Peer>>,
+    proposed: Option<Vec<Peer>>,
 }
 
 #[derive(Clone, Copy)]
@@ -29,20 +29,20 @@ struct Follower {
     is_member: bool,
     /// The follower keeps up, so commits already wait for it. Otherwise it could never have all
     /// committed records under load.
-    joins: bool,
+    is_joining: bool,
     /// The follower has stored everything below this offset.
     stored_end: Offset,
-    /// The follower's current target: the leader's log end at the monotonic time `due_since_ms`.
-    due_end: Offset,
-    due_since_ms: u64,
+    /// The follower's current target: the leader's log end at the monotonic time `target_since_ms`.
+    target_end: Offset,
+    target_since_ms: u64,
     /// Time at which `stored_end` last advanced, or tracking began.
     progress_ms: u64,
 }
 
-impl InSync {
+impl IsrTracker {
     /// Updates the set from the metadata. Followers with an unchanged registration keep their
     /// progress.
-    pub(super) fn change(
+    pub(super) fn update(
         &mut self,
         partition_epoch: u32,
         members: &[Peer],
@@ -52,21 +52,21 @@ impl InSync {
     ) {
         if partition_epoch != self.partition_epoch {
             self.partition_epoch = partition_epoch;
-            self.asked = None;
+            self.proposed = None;
         }
-        let known = std::mem::take(&mut self.followers);
+        let previous = std::mem::take(&mut self.followers);
         for peer in members.iter().chain(followers) {
             let new = Follower {
                 is_member: false,
-                joins: false,
+                is_joining: false,
                 stored_end: Offset::ZERO,
-                due_end: log_end,
-                due_since_ms: now_ms,
+                target_end: log_end,
+                target_since_ms: now_ms,
                 progress_ms: now_ms,
             };
-            let mut follower = known.get(peer).copied().unwrap_or(new);
+            let mut follower = previous.get(peer).copied().unwrap_or(new);
             // A follower that has left the ISR must prove again that it keeps up.
-            follower.joins &= !follower.is_member;
+            follower.is_joining &= !follower.is_member;
             follower.is_member = members.contains(peer);
             self.followers.insert(*peer, follower);
         }
@@ -78,13 +78,22 @@ impl InSync {
 
     /// Returns the ISR size according to the metadata, including the leader.
     pub(super) fn count(&self) -> usize {
-        let members = self.followers.values().filter(|known| known.is_member);
+        let members = self
+            .followers
+            .values()
+            .filter(|follower| follower.is_member);
         members.count() + 1
     }
 
     /// Records that a follower has stored everything below `end`. Ignored unless it is live under
     /// this registration. Returns whether it is a candidate to join the ISR.
-    pub(super) fn stored(&mut self, peer: Peer, end: Offset, log_end: Offset, now_ms: u64) -> bool {
+    pub(super) fn record_progress(
+        &mut self,
+        peer: Peer,
+        end: Offset,
+        log_end: Offset,
+        now_ms: u64,
+    ) -> bool {
         let Some(follower) = self.followers.get_mut(&peer) else {
             return false;
         };
@@ -92,64 +101,77 @@ impl InSync {
             follower.progress_ms = now_ms;
         }
         follower.stored_end = end.max(follower.stored_end);
-        follower.look(log_end, now_ms);
-        follower.joins && !follower.is_member
+        follower.update_target(log_end, now_ms);
+        follower.is_joining && !follower.is_member
     }
 
     /// Whether the broker is a live replica under this registration.
-    pub(super) fn has(&self, peer: Peer) -> bool {
+    pub(super) fn contains(&self, peer: Peer) -> bool {
         self.followers.contains_key(&peer)
     }
 
     /// Returns the followers that are in the ISR or may join it at any moment.
-    pub(super) fn counted(&self) -> impl Iterator<Item = Peer> {
-        self.counted_progress().map(|(peer, _)| *peer)
+    pub(super) fn effective_isr(&self) -> impl Iterator<Item = Peer> {
+        self.effective_isr_progress().map(|(peer, _)| *peer)
     }
 
-    fn counted_progress(&self) -> impl Iterator<Item = (&Peer, &Follower)> {
-        let is_asked = |peer: &Peer| self.asked.iter().flatten().any(|asked| asked == peer);
+    fn effective_isr_progress(&self) -> impl Iterator<Item = (&Peer, &Follower)> {
+        let is_proposed = |peer: &Peer| {
+            self.proposed
+                .iter()
+                .flatten()
+                .any(|proposed| proposed == peer)
+        };
         let followers = self.followers.iter();
-        followers.filter(move |(peer, known)| known.is_member || known.joins || is_asked(peer))
+        followers.filter(move |(peer, follower)| {
+            follower.is_member || follower.is_joining || is_proposed(peer)
+        })
     }
 
     /// Returns the minimum stored end over the counted followers and `leader_end`.
-    pub(super) fn least_stored_end(&self, own_end: Offset) -> Offset {
-        let counted = self.counted_progress();
-        counted.fold(own_end, |least, (_, known)| least.min(known.stored_end))
+    pub(super) fn min_stored_end(&self, leader_end: Offset) -> Offset {
+        let counted = self.effective_isr_progress();
+        counted.fold(leader_end, |min, (_, follower)| {
+            min.min(follower.stored_end)
+        })
     }
 
     /// Updates the followers' targets and stops waiting for joining followers that lag.
     pub(super) fn tick(&mut self, log_end: Offset, now_ms: u64) {
         for follower in self.followers.values_mut() {
-            follower.look(log_end, now_ms);
-            follower.joins &= !follower.is_late(now_ms, REPLICA_JOIN_MS_MAX);
+            follower.update_target(log_end, now_ms);
+            follower.is_joining &= !follower.is_lagging(now_ms, REPLICA_JOIN_MS_MAX);
         }
     }
 
     /// Returns the ISR to propose, if it should change: without lagging members, and with followers
     /// that keep up and have all committed records. A pending proposal is returned unchanged.
-    pub(super) fn ask(&mut self, committed: Offset, now_ms: u64) -> Option<Vec<Peer>> {
-        if self.asked.is_none() {
-            let has_all = |known: &Follower| {
-                planted::instead(Bug::JoinsBehind, known.stored_end >= committed, true)
+    pub(super) fn propose(&mut self, committed: Offset, now_ms: u64) -> Option<Vec<Peer>> {
+        if self.proposed.is_none() {
+            let is_caught_up = |follower: &Follower| {
+                planted::instead(Bug::JoinsBehind, follower.stored_end >= committed, true)
             };
-            let belongs = |known: &Follower| match known.is_member {
-                true => !known.is_late(now_ms, REPLICA_LAG_MS_MAX),
-                false => known.joins && has_all(known),
+            let should_be_member = |follower: &Follower| match follower.is_member {
+                true => !follower.is_lagging(now_ms, REPLICA_LAG_MS_MAX),
+                false => follower.is_joining && is_caught_up(follower),
             };
-            let is_other = |known: &Follower| belongs(known) != known.is_member;
-            if self.followers.values().any(is_other) {
-                let wanted = self.followers.iter().filter(|(_, known)| belongs(known));
-                self.asked = Some(wanted.map(|(peer, _)| *peer).collect());
+            let needs_change =
+                |follower: &Follower| should_be_member(follower) != follower.is_member;
+            if self.followers.values().any(needs_change) {
+                let members = self
+                    .followers
+                    .iter()
+                    .filter(|(_, follower)| should_be_member(follower));
+                self.proposed = Some(members.map(|(peer, _)| *peer).collect());
             }
         }
-        self.asked.clone()
+        self.proposed.clone()
     }
 
     /// Whether the leader is waiting for a follower or for a pending proposal.
-    pub(super) fn is_awaited(&self, log_end: Offset) -> bool {
-        let is_behind = |known: &Follower| known.stored_end < log_end;
-        self.asked.is_some() || self.followers.values().any(is_behind)
+    pub(super) fn is_waiting(&self, log_end: Offset) -> bool {
+        let is_behind = |follower: &Follower| follower.stored_end < log_end;
+        self.proposed.is_some() || self.followers.values().any(is_behind)
     }
 
     /// Returns each follower's lag. Commits wait for members, and for all followers while the ISR
@@ -160,37 +182,39 @@ impl InSync {
         now_ms: u64,
     ) -> impl Iterator<Item = (BrokerId, FollowerLag)> {
         let is_too_small = self.count() < min_in_sync;
-        self.followers.iter().map(move |(peer, known)| {
-            let is_awaited = (known.is_member || is_too_small) && known.stored_end < known.due_end;
+        self.followers.iter().map(move |(peer, follower)| {
+            let is_awaited =
+                (follower.is_member || is_too_small) && follower.stored_end < follower.target_end;
             let lag = FollowerLag {
-                lag_ms: u64::from(is_awaited) * now_ms.saturating_sub(known.due_since_ms),
-                idle_ms: now_ms.saturating_sub(known.progress_ms),
+                lag_ms: u64::from(is_awaited) * now_ms.saturating_sub(follower.target_since_ms),
+                idle_ms: now_ms.saturating_sub(follower.progress_ms),
             };
             (peer.broker, lag)
         })
     }
 
     /// Whether a proposal is pending.
-    pub(super) fn has_asked(&self) -> bool {
-        self.asked.is_some()
+    pub(super) fn has_proposal(&self) -> bool {
+        self.proposed.is_some()
     }
 }
 
 impl Follower {
     /// Sets a new target if the follower has reached the previous one.
-    fn look(&mut self, log_end: Offset, now_ms: u64) {
-        if self.stored_end >= self.due_end {
-            self.joins |= self.stored_end >= log_end || !self.is_past(now_ms, REPLICA_JOIN_MS_MAX);
-            (self.due_end, self.due_since_ms) = (log_end, now_ms);
+    fn update_target(&mut self, log_end: Offset, now_ms: u64) {
+        if self.stored_end >= self.target_end {
+            self.is_joining |= self.stored_end >= log_end
+                || !self.is_target_older_than(now_ms, REPLICA_JOIN_MS_MAX);
+            (self.target_end, self.target_since_ms) = (log_end, now_ms);
         }
     }
 
-    fn is_late(&self, now_ms: u64, ms_max: u64) -> bool {
-        self.stored_end < self.due_end && self.is_past(now_ms, ms_max)
+    fn is_lagging(&self, now_ms: u64, ms_max: u64) -> bool {
+        self.stored_end < self.target_end && self.is_target_older_than(now_ms, ms_max)
     }
 
-    fn is_past(&self, now_ms: u64, ms_max: u64) -> bool {
-        now_ms.saturating_sub(self.due_since_ms) > ms_max
+    fn is_target_older_than(&self, now_ms: u64, ms_max: u64) -> bool {
+        now_ms.saturating_sub(self.target_since_ms) > ms_max
     }
 }
 
@@ -214,109 +238,109 @@ mod tests {
     }
 
     /// An ISR received from the metadata at 0 ms, when the log ended at 10.
-    fn in_sync(members: &[Peer], followers: &[Peer]) -> InSync {
-        let mut in_sync = InSync::default();
-        in_sync.change(1, members, followers, at(10), 0);
+    fn in_sync(members: &[Peer], followers: &[Peer]) -> IsrTracker {
+        let mut in_sync = IsrTracker::default();
+        in_sync.update(1, members, followers, at(10), 0);
         in_sync
     }
 
     #[test]
-    fn a_leader_alone_is_a_set_of_one() {
-        let alone = InSync::default();
-        assert_eq!((alone.count(), alone.least_stored_end(at(7))), (1, at(7)));
+    fn a_leader_without_followers_is_an_isr_of_one() {
+        let alone = IsrTracker::default();
+        assert_eq!((alone.count(), alone.min_stored_end(at(7))), (1, at(7)));
     }
 
     #[test]
-    fn the_slowest_member_says_what_all_have_stored() {
+    fn the_slowest_member_determines_the_stored_end() {
         let mut in_sync = in_sync(&[SECOND, THIRD], &[]);
-        in_sync.stored(SECOND, at(9), at(10), 1);
-        assert_eq!(in_sync.least_stored_end(at(7)), at(0), "3 has not reported");
-        in_sync.stored(THIRD, at(4), at(10), 1);
-        assert_eq!(in_sync.least_stored_end(at(7)), at(4));
-        in_sync.stored(THIRD, at(9), at(10), 1);
-        assert_eq!(in_sync.least_stored_end(at(7)), at(7), "the leader itself");
+        in_sync.record_progress(SECOND, at(9), at(10), 1);
+        assert_eq!(in_sync.min_stored_end(at(7)), at(0), "3 has not reported");
+        in_sync.record_progress(THIRD, at(4), at(10), 1);
+        assert_eq!(in_sync.min_stored_end(at(7)), at(4));
+        in_sync.record_progress(THIRD, at(9), at(10), 1);
+        assert_eq!(in_sync.min_stored_end(at(7)), at(7), "the leader itself");
     }
 
     #[test]
-    fn what_a_broker_had_stored_before_it_registered_again_counts_for_nothing() {
+    fn progress_of_an_earlier_registration_is_ignored() {
         let mut in_sync = in_sync(&[SECOND, THIRD], &[]);
-        in_sync.stored(SECOND, at(9), at(10), 1);
-        in_sync.stored(THIRD, at(9), at(10), 1);
-        in_sync.change(2, &[SECOND, peer(3, 8)], &[], at(10), 2);
-        in_sync.stored(THIRD, at(9), at(10), 3);
-        assert_eq!(in_sync.least_stored_end(at(9)), at(0));
-        in_sync.change(3, &[SECOND], &[], at(10), 4);
-        assert_eq!(in_sync.least_stored_end(at(9)), at(9));
+        in_sync.record_progress(SECOND, at(9), at(10), 1);
+        in_sync.record_progress(THIRD, at(9), at(10), 1);
+        in_sync.update(2, &[SECOND, peer(3, 8)], &[], at(10), 2);
+        in_sync.record_progress(THIRD, at(9), at(10), 3);
+        assert_eq!(in_sync.min_stored_end(at(9)), at(0));
+        in_sync.update(3, &[SECOND], &[], at(10), 4);
+        assert_eq!(in_sync.min_stored_end(at(9)), at(9));
     }
 
     #[test]
-    fn a_follower_joins_when_it_has_all_that_is_committed_and_counts_from_then_on() {
+    fn a_follower_joins_once_it_has_all_committed_records() {
         let mut in_sync = in_sync(&[SECOND], &[THIRD]);
-        in_sync.stored(SECOND, at(10), at(10), 1);
-        assert!(!in_sync.stored(THIRD, at(9), at(10), 1));
-        assert_eq!(in_sync.ask(at(10), 1), None);
-        assert_eq!(in_sync.least_stored_end(at(10)), at(10));
-        assert!(in_sync.stored(THIRD, at(10), at(20), 2));
+        in_sync.record_progress(SECOND, at(10), at(10), 1);
+        assert!(!in_sync.record_progress(THIRD, at(9), at(10), 1));
+        assert_eq!(in_sync.propose(at(10), 1), None);
+        assert_eq!(in_sync.min_stored_end(at(10)), at(10));
+        assert!(in_sync.record_progress(THIRD, at(10), at(20), 2));
         let both = Some(vec![SECOND, THIRD]);
-        assert_eq!(in_sync.ask(at(10), 2), both);
-        in_sync.stored(SECOND, at(20), at(20), 3);
+        assert_eq!(in_sync.propose(at(10), 2), both);
+        in_sync.record_progress(SECOND, at(20), at(20), 3);
         assert_eq!(
-            (in_sync.count(), in_sync.least_stored_end(at(20))),
+            (in_sync.count(), in_sync.min_stored_end(at(20))),
             (2, at(10))
         );
         in_sync.tick(at(20), 60_000);
         assert_eq!(
-            in_sync.ask(at(10), 60_000),
+            in_sync.propose(at(10), 60_000),
             both,
             "until the metadata responds"
         );
-        assert_eq!(in_sync.least_stored_end(at(20)), at(10));
-        in_sync.change(2, &[SECOND], &[THIRD], at(20), 60_000);
-        assert_eq!(in_sync.least_stored_end(at(20)), at(20));
+        assert_eq!(in_sync.min_stored_end(at(20)), at(10));
+        in_sync.update(2, &[SECOND], &[THIRD], at(20), 60_000);
+        assert_eq!(in_sync.min_stored_end(at(20)), at(20));
     }
 
     #[test]
-    fn the_leader_waits_for_a_follower_that_keeps_pace_while_records_come() {
+    fn the_leader_waits_for_a_follower_that_keeps_up_under_load() {
         let mut in_sync = in_sync(&[], &[THIRD]);
         // It reaches its first target slowly, and the second one quickly.
-        assert!(!in_sync.stored(THIRD, at(10), at(500), 5_000));
-        assert!(in_sync.stored(THIRD, at(500), at(520), 5_500));
-        assert_eq!(in_sync.ask(at(510), 5_500), None);
-        assert_eq!(in_sync.least_stored_end(at(520)), at(500));
-        assert!(in_sync.stored(THIRD, at(510), at(530), 5_501));
-        assert_eq!(in_sync.ask(at(510), 5_501), Some(vec![THIRD]));
+        assert!(!in_sync.record_progress(THIRD, at(10), at(500), 5_000));
+        assert!(in_sync.record_progress(THIRD, at(500), at(520), 5_500));
+        assert_eq!(in_sync.propose(at(510), 5_500), None);
+        assert_eq!(in_sync.min_stored_end(at(520)), at(500));
+        assert!(in_sync.record_progress(THIRD, at(510), at(530), 5_501));
+        assert_eq!(in_sync.propose(at(510), 5_501), Some(vec![THIRD]));
     }
 
     #[test]
-    fn a_follower_that_falls_back_before_it_has_joined_is_not_waited_for() {
+    fn a_follower_that_lags_before_joining_is_not_waited_for() {
         let mut in_sync = in_sync(&[], &[THIRD]);
-        in_sync.stored(THIRD, at(10), at(20), 1);
-        assert_eq!(in_sync.least_stored_end(at(20)), at(10));
+        in_sync.record_progress(THIRD, at(10), at(20), 1);
+        assert_eq!(in_sync.min_stored_end(at(20)), at(10));
         in_sync.tick(at(30), 1_002);
-        assert_eq!(in_sync.ask(at(20), 1_002), None);
-        assert_eq!(in_sync.least_stored_end(at(20)), at(20));
+        assert_eq!(in_sync.propose(at(20), 1_002), None);
+        assert_eq!(in_sync.min_stored_end(at(20)), at(20));
     }
 
     #[test]
-    fn a_member_that_does_not_store_what_comes_leaves_the_set_and_counts_until_then() {
+    fn a_lagging_member_is_removed_but_counts_until_then() {
         let mut in_sync = in_sync(&[SECOND, THIRD], &[]);
         for peer in [SECOND, THIRD] {
-            in_sync.stored(peer, at(10), at(10), 1);
+            in_sync.record_progress(peer, at(10), at(10), 1);
         }
         // The partition is idle for a long time.
         in_sync.tick(at(10), 90_000);
-        assert_eq!(in_sync.ask(at(10), 90_000), None);
-        assert!(!in_sync.is_awaited(at(10)) && in_sync.is_awaited(at(20)));
+        assert_eq!(in_sync.propose(at(10), 90_000), None);
+        assert!(!in_sync.is_waiting(at(10)) && in_sync.is_waiting(at(20)));
         in_sync.tick(at(20), 91_000);
-        in_sync.stored(SECOND, at(20), at(20), 92_000);
-        assert_eq!(in_sync.ask(at(10), 101_000), None);
-        assert_eq!(in_sync.ask(at(10), 101_001), Some(vec![SECOND]));
+        in_sync.record_progress(SECOND, at(20), at(20), 92_000);
+        assert_eq!(in_sync.propose(at(10), 101_000), None);
+        assert_eq!(in_sync.propose(at(10), 101_001), Some(vec![SECOND]));
         assert!(
-            in_sync.is_awaited(at(10)),
+            in_sync.is_waiting(at(10)),
             "the metadata must confirm the change"
         );
-        assert_eq!(in_sync.least_stored_end(at(20)), at(10));
-        in_sync.change(2, &[SECOND], &[THIRD], at(20), 101_002);
-        assert_eq!(in_sync.least_stored_end(at(20)), at(20));
+        assert_eq!(in_sync.min_stored_end(at(20)), at(10));
+        in_sync.update(2, &[SECOND], &[THIRD], at(20), 101_002);
+        assert_eq!(in_sync.min_stored_end(at(20)), at(20));
     }
 }

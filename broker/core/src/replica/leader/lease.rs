@@ -8,17 +8,17 @@ use headwater_log::planted::{self, Bug};
 
 use super::Leader;
 use crate::limits::APPEND_WAIT_WITHOUT_LEASE_MS_MAX;
-use crate::replica::effect::{Acks, Output, Refusal, TurnContext};
 use crate::replica::local::LocalLog;
+use crate::replica::messages::{Acks, Output, Rejection, StepContext};
 
 impl Leader {
     pub(super) fn may_acknowledge(
         &self,
         local: &LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         acks: Acks,
     ) -> bool {
-        let has_lease = planted::instead(Bug::SessionIgnored, !context.cut_off, true);
+        let has_lease = planted::instead(Bug::SessionIgnored, !context.lease_expired, true);
         let has_witness = self.in_sync.count() >= local.config.min_in_sync.max(2)
             && local.high_watermark >= self.stalled_end;
         has_lease || (acks == Acks::All && context.within_grace && has_witness)
@@ -28,7 +28,7 @@ impl Leader {
     pub(in crate::replica) fn enforce_lease(
         &mut self,
         local: &LocalLog,
-        context: &TurnContext,
+        context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
         if self.may_acknowledge(local, context, Acks::Leader) {
@@ -39,7 +39,7 @@ impl Leader {
         }
         match self.may_acknowledge(local, context, Acks::All) {
             true => self.waiting.fail_acks_leader(outputs),
-            false => self.give_up(&Refusal::NotLeader, outputs),
+            false => self.fail_pending(&Rejection::NotLeader, outputs),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use crate::replica::effect::{Order, OrderStream};
+use crate::replica::messages::{Order, OrderStream};
 
 /// The current window of each stream that writes to a partition. An entry lives until its stream is
 /// closed, so the number of open streams bounds the size.
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn after_a_refusal_only_a_higher_window_goes_on() {
+    fn after_a_rejection_only_a_higher_window_continues() {
         let mut windows = OrderWindows::default();
         assert!(windows.is_next(at(0, 0)));
         windows.advance(at(0, 0));
@@ -81,14 +81,14 @@ mod tests {
     }
 
     #[test]
-    fn a_retry_of_the_refused_position_is_possible() {
+    fn a_retry_of_the_rejected_position_is_possible() {
         let mut windows = OrderWindows::default();
         assert!(windows.is_next(at(0, 0)));
         assert!(windows.is_next(at(0, 0)));
     }
 
     #[test]
-    fn streams_do_not_disturb_each_other() {
+    fn streams_are_independent() {
         let mut windows = OrderWindows::default();
         assert!(windows.is_next(at(0, 0)));
         let other = Order {

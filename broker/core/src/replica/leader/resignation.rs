@@ -8,14 +8,14 @@ use crate::replica::fetch::Fetch;
 
 /// A leader that was elected straight from its disk, which may be an old copy.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Unverified {
+pub struct UnverifiedLeader {
     /// The log end when the broker became leader.
     pub(super) end: LogEnd,
     /// The other in-sync and eligible replicas.
     pub(super) successors: Vec<BrokerId>,
 }
 
-impl Unverified {
+impl UnverifiedLeader {
     /// Whether this follower may hold acknowledged records that the leader lacks. If so, it is not
     /// told to truncate until a complete replica has confirmed the leader's log or taken over.
     pub fn is_behind(&self, fetch: &Fetch) -> bool {
@@ -32,13 +32,14 @@ impl Unverified {
 /// A leader that has committed other records at those offsets stays, since no automatic choice
 /// would keep both histories.
 pub(super) fn is_due(
-    unverified: Option<&Unverified>,
+    unverified: Option<&UnverifiedLeader>,
     committed: Offset,
-    (by, fetch): (Peer, &Fetch),
+    (follower, fetch): (Peer, &Fetch),
 ) -> bool {
     let is_proven = fetch
-        .refused_truncation
+        .rejected_truncation
         .is_some_and(|from| committed <= from);
-    let has_successor = |it: &Unverified| it.successors.contains(&by.broker) && it.is_behind(fetch);
+    let has_successor =
+        |it: &UnverifiedLeader| it.successors.contains(&follower.broker) && it.is_behind(fetch);
     is_proven || unverified.is_some_and(has_successor)
 }

@@ -7,46 +7,46 @@ use headwater_log::Now;
 use headwater_record::Offset;
 
 use crate::limits::PRODUCER_BATCHES_UNACKED_MAX;
-use crate::replica::effect::{Acks, Append, Outcome, Output, Refusal, Ticket};
+use crate::replica::messages::{Acks, Append, Outcome, Output, Rejection, Ticket};
 
 /// A validated append. Rejections wait in the same queue, so that responses keep the order of the
 /// batches.
-struct Waiting {
+struct PendingAppend {
     ticket: Ticket,
-    result: Result<Outcome, Refusal>,
+    result: Result<Outcome, Rejection>,
     /// Respond once the partition is stored up to this offset. `ZERO` for rejections.
-    needs: Offset,
+    required_end: Offset,
     /// The producer whose unacknowledged count this append contributes to.
     producer_id: Option<i64>,
     /// Monotonic time at which the append was queued.
     since_ms: u64,
 }
 
-impl Waiting {
+impl PendingAppend {
     fn waited_ms(&self, now: Now) -> u64 {
         now.monotonic_ms.saturating_sub(self.since_ms)
     }
 
     /// Turns a written batch's result into an unknown outcome. A rejection is unchanged.
-    fn unconfirmed(self) -> Waiting {
-        let result = self.result.and(Err(Refusal::OutcomeUnknown));
-        Waiting { result, ..self }
+    fn unconfirmed(self) -> PendingAppend {
+        let result = self.result.and(Err(Rejection::OutcomeUnknown));
+        PendingAppend { result, ..self }
     }
 }
 
 /// Appends that wait for durability, oldest first, in one queue per `acks` level.
 #[derive(Default)]
 pub(super) struct WaitingAppends {
-    leader: VecDeque<Waiting>,
-    all: VecDeque<Waiting>,
+    acks_leader: VecDeque<PendingAppend>,
+    acks_all: VecDeque<PendingAppend>,
     /// Number of unacknowledged batches per idempotent producer.
-    unanswered: HashMap<i64, usize>,
+    unacked: HashMap<i64, usize>,
 }
 
 impl WaitingAppends {
     /// Whether the producer has reached its limit of unacknowledged batches.
     pub(super) fn is_at_limit(&self, producer_id: i64) -> bool {
-        let count = self.unanswered.get(&producer_id);
+        let count = self.unacked.get(&producer_id);
         count.is_some_and(|&count| count >= PRODUCER_BATCHES_UNACKED_MAX)
     }
 
@@ -54,11 +54,11 @@ impl WaitingAppends {
     pub(super) fn push(
         &mut self,
         append: &Append,
-        result: Result<Outcome, Refusal>,
+        result: Result<Outcome, Rejection>,
         now: Now,
         outputs: &mut Vec<Output>,
     ) {
-        let needs = match &result {
+        let required_end = match &result {
             Ok(Outcome::Appended { appended, .. }) => appended.last_offset.plus(1),
             Ok(Outcome::StartMoved(_)) => unreachable!("an append does not move the log start"),
             Err(_) => Offset::ZERO,
@@ -66,41 +66,47 @@ impl WaitingAppends {
         let producer = append.batch.header().producer.filter(|_| result.is_ok());
         let producer_id = producer.map(|producer| producer.id);
         if let Some(id) = producer_id {
-            *self.unanswered.entry(id).or_default() += 1;
+            *self.unacked.entry(id).or_default() += 1;
         }
-        let waiting = Waiting {
+        let waiting = PendingAppend {
             ticket: append.ticket,
             result,
-            needs,
+            required_end,
             producer_id,
             since_ms: now.monotonic_ms,
         };
         match append.acks {
-            Acks::None => self.answer(waiting, outputs),
-            Acks::Leader => self.leader.push_back(waiting),
-            Acks::All => self.all.push_back(waiting),
+            Acks::None => self.complete(waiting, outputs),
+            Acks::Leader => self.acks_leader.push_back(waiting),
+            Acks::All => self.acks_all.push_back(waiting),
         }
     }
 
     /// Completes the appends whose `acks` level is satisfied. Returns whether others still wait.
-    pub(super) fn answer_up_to(
+    pub(super) fn complete_up_to(
         &mut self,
         stored_end: Offset,
         high_watermark: Offset,
         outputs: &mut Vec<Output>,
     ) -> bool {
-        while let Some(waiting) = self.leader.pop_front_if(|next| next.needs <= stored_end) {
-            self.answer(waiting, outputs);
+        while let Some(waiting) = self
+            .acks_leader
+            .pop_front_if(|next| next.required_end <= stored_end)
+        {
+            self.complete(waiting, outputs);
         }
-        while let Some(waiting) = self.all.pop_front_if(|next| next.needs <= high_watermark) {
-            self.answer(waiting, outputs);
+        while let Some(waiting) = self
+            .acks_all
+            .pop_front_if(|next| next.required_end <= high_watermark)
+        {
+            self.complete(waiting, outputs);
         }
-        !self.leader.is_empty() || !self.all.is_empty()
+        !self.acks_leader.is_empty() || !self.acks_all.is_empty()
     }
 
-    fn answer(&mut self, waiting: Waiting, outputs: &mut Vec<Output>) {
+    fn complete(&mut self, waiting: PendingAppend, outputs: &mut Vec<Output>) {
         if let Some(id) = waiting.producer_id
-            && let Entry::Occupied(mut count) = self.unanswered.entry(id)
+            && let Entry::Occupied(mut count) = self.unacked.entry(id)
         {
             *count.get_mut() -= 1;
             if *count.get() == 0 {
@@ -111,22 +117,24 @@ impl WaitingAppends {
     }
 
     /// Completes all waiting appends with an unknown outcome, or their original rejection.
-    pub(super) fn give_up(&mut self, outputs: &mut Vec<Output>) {
+    pub(super) fn fail_all(&mut self, outputs: &mut Vec<Output>) {
         self.fail_acks_leader(outputs);
-        while let Some(waiting) = self.all.pop_front() {
-            self.answer(waiting.unconfirmed(), outputs);
+        while let Some(waiting) = self.acks_all.pop_front() {
+            self.complete(waiting.unconfirmed(), outputs);
         }
     }
 
     pub(super) fn fail_acks_leader(&mut self, outputs: &mut Vec<Output>) {
-        while let Some(waiting) = self.leader.pop_front() {
-            self.answer(waiting.unconfirmed(), outputs);
+        while let Some(waiting) = self.acks_leader.pop_front() {
+            self.complete(waiting.unconfirmed(), outputs);
         }
     }
 
     /// Returns the age of the oldest `acks=all` append.
     pub(super) fn longest_wait_ms(&self, now: Now) -> u64 {
-        self.all.front().map_or(0, |oldest| oldest.waited_ms(now))
+        self.acks_all
+            .front()
+            .map_or(0, |oldest| oldest.waited_ms(now))
     }
 
     /// Completes the `acks=all` appends that have waited for `wait_ms_max`, committed or not.
@@ -137,11 +145,11 @@ impl WaitingAppends {
         wait_ms_max: u64,
         outputs: &mut Vec<Output>,
     ) {
-        let is_due = |next: &mut Waiting| next.waited_ms(now) >= wait_ms_max;
-        while let Some(waiting) = self.all.pop_front_if(is_due) {
-            match waiting.needs <= high_watermark {
-                true => self.answer(waiting, outputs),
-                false => self.answer(waiting.unconfirmed(), outputs),
+        let is_due = |next: &mut PendingAppend| next.waited_ms(now) >= wait_ms_max;
+        while let Some(waiting) = self.acks_all.pop_front_if(is_due) {
+            match waiting.required_end <= high_watermark {
+                true => self.complete(waiting, outputs),
+                false => self.complete(waiting.unconfirmed(), outputs),
             }
         }
     }

@@ -5,24 +5,24 @@ use super::*;
 #[test]
 fn a_stored_batch_is_still_recognised_after_it_has_become_too_old() {
     let limited = ReplicaConfig {
-        timestamp_behind_ms_max: Some(1_000),
+        timestamp_age_ms_max: Some(1_000),
         ..config(Durability::Replicated)
     };
-    let mut bench = Bench::open(Arc::new(SimDisk::new(7)), limited);
-    bench.turn([lead()]);
+    let mut harness = Harness::open(Arc::new(SimDisk::new(7)), limited);
+    harness.step([lead()]);
     let mut append = |age_ms, base_sequence| {
-        bench.now.wall_ms = START_MS + age_ms;
+        harness.now.wall_ms = START_MS + age_ms;
         let producer = ProducerIdentity {
             id: 9,
             epoch: 0,
             base_sequence,
         };
-        let request = bench.request(batch_of(1, Some(producer)));
-        bench.append(request).remove(0).1
+        let request = harness.request(batch_of(1, Some(producer)));
+        harness.append(request).remove(0).1
     };
     assert_eq!(stored(&append(1_000, 0)), (0, 0, false));
     assert_eq!(stored(&append(1_001, 0)), (0, 0, true));
-    let expected = Refusal::TimestampBehind {
+    let expected = Rejection::TimestampBehind {
         timestamp_ms: START_MS,
         behind_ms_max: 1_000,
     };

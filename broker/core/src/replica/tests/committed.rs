@@ -1,6 +1,6 @@
 //! Committed records survive a leader that lacks them, and deleted ones stay deleted.
 
-use super::follower::{FOLLOWER, answer, catch_up, idle};
+use super::follower::{FOLLOWER, catch_up, fetch_response, idle};
 use super::*;
 
 const LOSS: Input = Input::Follow {
@@ -10,18 +10,18 @@ const LOSS: Input = Input::Follow {
 };
 
 /// A replica that has committed five records under epoch 1, after a restart.
-fn restarted() -> Bench {
+fn restarted() -> Harness {
     let disk = Arc::new(SimDisk::new(8));
-    let mut bench = Bench::open(disk.clone(), config(Durability::Fsync));
-    bench.lead(1, &[]);
-    bench.write(5);
-    bench.now.monotonic_ms += 1_000;
-    bench.finish(Input::Tick);
-    Bench::open(disk, config(Durability::Fsync))
+    let mut harness = Harness::open(disk.clone(), config(Durability::Fsync));
+    harness.lead(1, &[]);
+    harness.write(5);
+    harness.now.monotonic_ms += 1_000;
+    harness.run(Input::Tick);
+    Harness::open(disk, config(Durability::Fsync))
 }
 
-fn resigns_for(leader: &Bench) -> Option<Peer> {
-    leader.asked.as_ref()?.resigns_for
+fn proposed_successor(leader: &Harness) -> Option<Peer> {
+    leader.proposed.as_ref()?.resign_in_favor_of
 }
 
 #[test]
@@ -33,23 +33,23 @@ fn a_restarted_follower_keeps_committed_records_and_the_leader_resigns() {
     let (from, committed) = (Offset::ZERO, Offset::new(5));
     assert_eq!(follower.replica.log().end(), committed);
     assert_eq!(
-        follower.replica.agreement(),
-        Agreement::LeaderLacks { from, committed }
+        follower.replica.log_match(),
+        LogMatch::LeaderLacks { from, committed }
     );
-    assert_eq!(resigns_for(&leader), Some(FOLLOWER));
-    assert_eq!(leader.write(1), [(1, Err(Refusal::NotLeader))]);
+    assert_eq!(proposed_successor(&leader), Some(FOLLOWER));
+    assert_eq!(leader.write(1), [(1, Err(Rejection::NotLeader))]);
     assert_eq!(leader.replica.leader_epoch(), None);
 }
 
 #[test]
-fn a_leader_that_has_committed_other_records_stays_and_both_keep_theirs() {
+fn a_leader_with_other_committed_records_stays_and_neither_truncates() {
     let (mut leader, mut follower) = (idle(), restarted());
     leader.lead_with(2, &[], &[FOLLOWER]);
     leader.write(2);
     let fetch = follower.follow(2);
     catch_up(&mut leader, &mut follower, fetch);
     assert_eq!(follower.replica.log().end(), Offset::new(5));
-    assert_eq!(resigns_for(&leader), None);
+    assert_eq!(proposed_successor(&leader), None);
 }
 
 #[test]
@@ -57,34 +57,37 @@ fn a_recorded_loss_permits_the_truncation() {
     let (mut leader, mut follower) = (idle(), restarted());
     leader.lead_with(2, &[], &[FOLLOWER]);
     leader.write(2);
-    let fetch = follower.finish(LOSS).0.unwrap();
+    let fetch = follower.run(LOSS).0.unwrap();
     catch_up(&mut leader, &mut follower, fetch);
     assert_eq!(follower.bytes(), leader.bytes());
 }
 
 #[test]
-fn a_log_that_differs_below_its_start_after_a_loss_asks_to_be_reset() {
+fn a_log_that_differs_below_its_start_after_a_loss_needs_a_reset() {
     let (mut leader, mut follower) = (idle(), idle());
     follower.lead(1, &[]);
     follower.write(5);
     let (ticket, before) = (Ticket(9), None);
-    follower.finish(Input::DeleteRecords { ticket, before });
+    follower.run(Input::DeleteRecords { ticket, before });
     leader.lead(2, &[]);
-    let fetch = follower.finish(LOSS).0.unwrap();
+    let fetch = follower.run(LOSS).0.unwrap();
     catch_up(&mut leader, &mut follower, fetch);
-    assert_eq!(follower.replica.agreement(), Agreement::DiffersBelowStart);
+    assert_eq!(follower.replica.log_match(), LogMatch::DiffersBelowStart);
 }
 
 #[test]
-fn a_leader_fresh_from_its_disk_resigns_for_a_complete_follower_with_a_longer_log() {
+fn an_unverified_leader_resigns_for_a_complete_follower_with_a_longer_log() {
     let (mut leader, mut follower) = (idle(), idle());
     follower.lead(1, &[FOLLOWER]);
     follower.write(3);
     leader.lead(2, &[FOLLOWER]);
-    let (by, fetch) = (FOLLOWER, follower.follow(2));
+    let (peer, fetch) = (FOLLOWER, follower.follow(2));
     assert!(leader.replica.unverified().unwrap().is_behind(&fetch));
-    leader.finish(Input::Fetched { by, fetch });
-    assert_eq!(resigns_for(&leader), Some(FOLLOWER));
+    leader.run(Input::Fetched {
+        follower: peer,
+        fetch,
+    });
+    assert_eq!(proposed_successor(&leader), Some(FOLLOWER));
 }
 
 #[test]
@@ -92,8 +95,11 @@ fn an_empty_log_is_served_only_after_a_complete_follower_has_confirmed_it() {
     let mut leader = idle();
     leader.lead(2, &[FOLLOWER]);
     assert_eq!(leader.replica.leader_epoch(), None);
-    let (by, fetch) = (FOLLOWER, idle().follow(2));
-    leader.finish(Input::Fetched { by, fetch });
+    let (peer, fetch) = (FOLLOWER, idle().follow(2));
+    leader.run(Input::Fetched {
+        follower: peer,
+        fetch,
+    });
     assert_eq!(leader.replica.leader_epoch(), Some(LeaderEpoch(2)));
 }
 
@@ -106,14 +112,14 @@ fn a_follower_drops_records_of_an_epoch_that_the_leader_does_not_know() {
     first.lead(2, &[]);
     first.write(4);
     let (ticket, before) = (Ticket(9), None);
-    first.finish(Input::DeleteRecords { ticket, before });
+    first.run(Input::DeleteRecords { ticket, before });
     let fetch = leader.follow(2);
     catch_up(&mut first, &mut leader, fetch);
     leader.lead(3, &[]);
     // As if offsets 0 to 3 were in the tier.
-    let mut diverged = answer(&leader, stale.follow(3), 100).unwrap_err();
+    let mut diverged = fetch_response(&leader, stale.follow(3), 100).unwrap_err();
     diverged.log_start = Offset::ZERO;
-    let fetch = stale.finish(Input::Diverged(diverged)).0.unwrap();
+    let fetch = stale.run(Input::Diverged(diverged)).0.unwrap();
     assert_eq!(stale.replica.log().local_start(), Offset::new(4));
     assert_eq!(fetch.divergence(leader.replica.log()), None);
 }
@@ -127,17 +133,17 @@ fn a_removed_replica_is_confirmed_only_by_a_leader_that_holds_its_records() {
     };
     let (mut empty, mut complete, mut removed) = (idle(), restarted(), restarted());
     empty.lead(2, &[]);
-    let fetch = removed.finish(leave(2)).0.unwrap();
+    let fetch = removed.run(leave(2)).0.unwrap();
     assert_eq!(fetch.stored_end, Offset::ZERO);
     catch_up(&mut empty, &mut removed, fetch);
     assert!(matches!(
-        removed.replica.agreement(),
-        Agreement::LeaderLacks { .. }
+        removed.replica.log_match(),
+        LogMatch::LeaderLacks { .. }
     ));
     complete.lead(3, &[]);
-    let fetch = removed.finish(leave(3)).0.unwrap();
+    let fetch = removed.run(leave(3)).0.unwrap();
     catch_up(&mut complete, &mut removed, fetch);
-    assert_eq!(removed.replica.agreement(), Agreement::Confirmed);
+    assert_eq!(removed.replica.log_match(), LogMatch::Confirmed);
 }
 
 #[test]
@@ -148,14 +154,14 @@ fn deleting_records_succeeds_when_the_isr_has_stored_the_new_start() {
     let fetch = follower.follow(1);
     catch_up(&mut leader, &mut follower, fetch);
     let (ticket, before) = (Ticket(9), None);
-    assert_eq!(leader.finish(Input::DeleteRecords { ticket, before }).1, []);
+    assert_eq!(leader.run(Input::DeleteRecords { ticket, before }).1, []);
     let end = Offset::new(5);
     let fetch = Fetch {
         from: end,
         last_epoch: Some(LeaderEpoch(1)),
         ..fetch
     };
-    let answers = catch_up(&mut leader, &mut follower, fetch);
-    assert_eq!(answers, [(9, Ok(Outcome::StartMoved(end)))]);
+    let responses = catch_up(&mut leader, &mut follower, fetch);
+    assert_eq!(responses, [(9, Ok(Outcome::StartMoved(end)))]);
     assert_eq!(follower.replica.log().durable_log_start(), end);
 }

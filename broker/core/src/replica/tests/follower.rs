@@ -7,7 +7,7 @@ use headwater_record::batches;
 use super::*;
 use crate::ids::{BrokerEpoch, BrokerId};
 
-pub(super) type Answers = Vec<(u64, Result<Outcome, Refusal>)>;
+pub(super) type Responses = Vec<(u64, Result<Outcome, Rejection>)>;
 
 pub(super) const FOLLOWER: Peer = Peer {
     broker: BrokerId(2),
@@ -21,7 +21,11 @@ pub(super) const SILENT: Peer = Peer {
 };
 
 /// The leader's response to a fetch, with records up to `bytes_max`.
-pub(super) fn answer(leader: &Bench, fetch: Fetch, bytes_max: usize) -> Result<Records, Diverged> {
+pub(super) fn fetch_response(
+    leader: &Harness,
+    fetch: Fetch,
+    bytes_max: usize,
+) -> Result<Records, Diverged> {
     let replica = &leader.replica;
     if let Some(diverged) = fetch.divergence(replica.log()) {
         return Err(diverged);
@@ -36,25 +40,25 @@ pub(super) fn answer(leader: &Bench, fetch: Fetch, bytes_max: usize) -> Result<R
     })
 }
 
-impl Bench {
+impl Harness {
     /// Runs a step and all jobs that it requests. Returns the final fetch and the responses.
-    pub(super) fn finish(&mut self, input: Input) -> (Option<Fetch>, Answers) {
-        let (mut fetch, mut answers) = (None, Vec::new());
+    pub(super) fn run(&mut self, input: Input) -> (Option<Fetch>, Responses) {
+        let (mut fetch, mut responses) = (None, Vec::new());
         let mut inputs = vec![input];
         loop {
-            let (mut next, mut is_cut) = (Vec::new(), false);
-            for output in self.turn(inputs) {
+            let (mut next, mut truncated) = (Vec::new(), false);
+            for output in self.step(inputs) {
                 match output {
-                    Output::Complete(ticket, result) => answers.push((ticket.0, result)),
+                    Output::Complete(ticket, result) => responses.push((ticket.0, result)),
                     Output::NeedSync => {
                         if let Some(job) = self.replica.take_sync_job() {
                             job.run().unwrap();
                             next.push(Input::Synced(job.end));
                         }
                     }
-                    Output::BeginEpoch(job) => {
+                    Output::StartEpoch(job) => {
                         job.run().unwrap();
-                        next.push(Input::EpochBegun(job.epoch));
+                        next.push(Input::EpochStarted(job.epoch));
                     }
                     Output::MoveStart(job) => {
                         job.run().unwrap();
@@ -62,24 +66,24 @@ impl Bench {
                     }
                     Output::NeedTruncate => {
                         self.replica.truncate().unwrap();
-                        is_cut = true;
+                        truncated = true;
                     }
-                    Output::Fetch(asked) => fetch = Some(asked),
-                    Output::Published | Output::NeedReclaim => {}
-                    Output::ChangeInSync(asked) => self.asked = Some(asked),
+                    Output::Fetch(request) => fetch = Some(request),
+                    Output::Publish | Output::NeedReclaim => {}
+                    Output::ChangeInSync(request) => self.proposed = Some(request),
                     Output::StorageFailed(error) => panic!("{error}"),
                 }
             }
-            if next.is_empty() && !is_cut {
-                return (fetch, answers);
+            if next.is_empty() && !truncated {
+                return (fetch, responses);
             }
             inputs = next;
         }
     }
 
-    pub(super) fn write(&mut self, count: usize) -> Answers {
+    pub(super) fn write(&mut self, count: usize) -> Responses {
         let request = self.request(batch_of(count, None));
-        self.finish(Input::Append(request)).1
+        self.run(Input::Append(request)).1
     }
 
     pub(super) fn lead(&mut self, epoch: u32, in_sync: &[Peer]) {
@@ -89,7 +93,7 @@ impl Bench {
     /// Uses a new partition epoch each time.
     pub(super) fn lead_with(&mut self, epoch: u32, in_sync: &[Peer], followers: &[Peer]) {
         self.partition_epoch += 1;
-        self.finish(Input::Lead {
+        self.run(Input::Lead {
             unclean: None,
             successors: Some(in_sync.iter().map(|peer| peer.broker).collect()),
             epoch: LeaderEpoch(epoch),
@@ -101,7 +105,7 @@ impl Bench {
 
     pub(super) fn follow(&mut self, epoch: u32) -> Fetch {
         let epoch = LeaderEpoch(epoch);
-        self.finish(Input::Follow {
+        self.run(Input::Follow {
             is_leaving: false,
             epoch,
             loss_epoch: LeaderEpoch::default(),
@@ -117,24 +121,35 @@ impl Bench {
     }
 }
 
-pub(super) fn idle() -> Bench {
-    Bench::open(Arc::new(SimDisk::new(8)), config(Durability::Fsync))
+pub(super) fn idle() -> Harness {
+    Harness::open(Arc::new(SimDisk::new(8)), config(Durability::Fsync))
 }
 
 /// Replicates until the follower has nothing new to fetch. Returns the leader's responses to its
 /// clients.
-pub(super) fn catch_up(leader: &mut Bench, follower: &mut Bench, mut fetch: Fetch) -> Answers {
-    let mut answers = Vec::new();
+pub(super) fn catch_up(
+    leader: &mut Harness,
+    follower: &mut Harness,
+    mut fetch: Fetch,
+) -> Responses {
+    let mut responses = Vec::new();
     loop {
-        let by = FOLLOWER;
-        answers.extend(leader.finish(Input::Fetched { by, fetch }).1);
-        let input = match answer(leader, fetch, 100) {
+        let peer = FOLLOWER;
+        responses.extend(
+            leader
+                .run(Input::Fetched {
+                    follower: peer,
+                    fetch,
+                })
+                .1,
+        );
+        let input = match fetch_response(leader, fetch, 100) {
             Ok(records) => Input::Replicate(records),
             Err(diverged) => Input::Diverged(diverged),
         };
-        match follower.finish(input).0 {
+        match follower.run(input).0 {
             Some(next) => fetch = next,
-            None => return answers,
+            None => return responses,
         }
     }
 }
@@ -150,8 +165,8 @@ fn a_follower_has_the_leaders_bytes_with_their_offsets_and_epochs() {
     let fetch = follower.follow(4);
     catch_up(&mut leader, &mut follower, fetch);
     assert_eq!(follower.bytes(), leader.bytes());
-    let ends = |bench: &Bench| {
-        let log = bench.replica.log();
+    let ends = |harness: &Harness| {
+        let log = harness.replica.log();
         [1, 4].map(|epoch| log.epoch_end(LeaderEpoch(epoch)))
     };
     assert_eq!(ends(&follower), ends(&leader));
@@ -160,14 +175,14 @@ fn a_follower_has_the_leaders_bytes_with_their_offsets_and_epochs() {
 }
 
 #[test]
-fn an_append_to_all_waits_for_the_slowest_in_sync_replica() {
+fn an_acks_all_append_waits_for_the_slowest_in_sync_replica() {
     let (mut leader, mut follower) = (idle(), idle());
     leader.lead(1, &[FOLLOWER]);
     assert!(leader.write(3).is_empty());
     assert_eq!(leader.replica.high_watermark(), Offset::ZERO);
     let fetch = follower.follow(1);
-    let answers = catch_up(&mut leader, &mut follower, fetch);
-    assert_eq!(stored(&answers[0].1), (0, 2, false));
+    let responses = catch_up(&mut leader, &mut follower, fetch);
+    assert_eq!(stored(&responses[0].1), (0, 2, false));
     assert_eq!(leader.replica.high_watermark(), Offset::new(3));
     leader.write(1);
     leader.lead(1, &[]);
@@ -179,49 +194,58 @@ fn an_append_to_all_waits_for_the_slowest_in_sync_replica() {
 }
 
 #[test]
-fn what_a_follower_reports_counts_under_its_registration_and_this_leadership_alone() {
+fn follower_progress_counts_only_for_the_current_registration_and_leader_epoch() {
     let mut leader = idle();
     leader.lead(3, &[FOLLOWER]);
-    let (by, fetch) = (FOLLOWER, idle().follow(3));
-    leader.finish(Input::Fetched { by, fetch });
+    let (peer, fetch) = (FOLLOWER, idle().follow(3));
+    leader.run(Input::Fetched {
+        follower: peer,
+        fetch,
+    });
     leader.write(5);
-    let present = Fetch {
+    let current = Fetch {
         leader_epoch: LeaderEpoch(3),
         from: Offset::new(5),
         last_epoch: Some(LeaderEpoch(3)),
         stored_end: Offset::new(5),
         log_start: None,
-        refused_truncation: None,
+        rejected_truncation: None,
         is_leaving: false,
     };
     let earlier = Peer {
         epoch: BrokerEpoch(6),
         ..FOLLOWER
     };
-    let of_leadership = |epoch| Fetch {
+    let in_epoch = |epoch| Fetch {
         leader_epoch: LeaderEpoch(epoch),
-        ..present
+        ..current
     };
     let other_records = Fetch {
         last_epoch: Some(LeaderEpoch(2)),
-        ..present
+        ..current
     };
-    for (by, fetch) in [
-        (earlier, present),
-        (FOLLOWER, of_leadership(2)),
-        (FOLLOWER, of_leadership(4)),
+    for (peer, fetch) in [
+        (earlier, current),
+        (FOLLOWER, in_epoch(2)),
+        (FOLLOWER, in_epoch(4)),
         (FOLLOWER, other_records),
     ] {
-        leader.finish(Input::Fetched { by, fetch });
+        leader.run(Input::Fetched {
+            follower: peer,
+            fetch,
+        });
         assert_eq!(leader.replica.high_watermark(), Offset::ZERO, "{fetch:?}");
     }
-    let (by, fetch) = (FOLLOWER, present);
-    leader.finish(Input::Fetched { by, fetch });
+    let (peer, fetch) = (FOLLOWER, current);
+    leader.run(Input::Fetched {
+        follower: peer,
+        fetch,
+    });
     assert_eq!(leader.replica.high_watermark(), Offset::new(5));
 }
 
 #[test]
-fn what_a_follower_has_stored_under_one_leadership_may_be_cut_before_the_next() {
+fn follower_progress_is_discarded_on_a_new_leader_epoch() {
     let (mut leader, mut follower) = (idle(), idle());
     leader.lead(1, &[FOLLOWER, SILENT]);
     leader.write(5);
@@ -235,7 +259,7 @@ fn what_a_follower_has_stored_under_one_leadership_may_be_cut_before_the_next() 
 }
 
 #[test]
-fn a_log_is_cut_where_the_leader_has_other_records() {
+fn a_log_is_truncated_where_it_diverges_from_the_leader() {
     let (mut leader, mut deposed) = (idle(), idle());
     leader.lead(1, &[]);
     leader.write(4);
@@ -253,36 +277,36 @@ fn a_log_is_cut_where_the_leader_has_other_records() {
 }
 
 #[test]
-fn a_late_answer_cuts_nothing_that_the_leader_counts_on() {
+fn a_stale_divergence_response_truncates_nothing() {
     let (mut leader, mut follower) = (idle(), idle());
     follower.lead(1, &[SILENT]);
     follower.write(3);
     leader.lead(2, &[FOLLOWER, SILENT]);
     leader.write(5);
     let fetch = follower.follow(2);
-    let diverged = answer(&leader, fetch, 100).unwrap_err();
+    let diverged = fetch_response(&leader, fetch, 100).unwrap_err();
     catch_up(&mut leader, &mut follower, fetch);
     assert_eq!(follower.bytes(), leader.bytes());
-    follower.finish(Input::Diverged(diverged));
+    follower.run(Input::Diverged(diverged));
     assert_eq!(follower.bytes(), leader.bytes());
 }
 
 #[test]
-fn what_is_committed_is_not_cut_whatever_a_leader_says() {
+fn committed_records_are_never_truncated() {
     let (mut leader, mut follower) = (idle(), idle());
     follower.lead(1, &[]);
     follower.write(3);
     leader.lead(2, &[]);
     leader.write(5);
     let fetch = follower.follow(2);
-    let diverged = answer(&leader, fetch, 100).unwrap_err();
+    let diverged = fetch_response(&leader, fetch, 100).unwrap_err();
     assert_eq!(diverged.end, Offset::ZERO);
-    follower.finish(Input::Diverged(diverged));
+    follower.run(Input::Diverged(diverged));
     assert_eq!(follower.replica.log().end(), Offset::new(3));
 }
 
 #[test]
-fn a_follower_commits_no_further_than_it_has_and_begins_no_later_than_it_has_synced() {
+fn a_followers_high_watermark_and_start_are_capped_by_its_log() {
     let (mut leader, mut follower) = (idle(), idle());
     leader.lead(1, &[]);
     leader.write(4);
@@ -298,34 +322,34 @@ fn a_follower_commits_no_further_than_it_has_and_begins_no_later_than_it_has_syn
         ..records.clone()
     };
     follower.follow(1);
-    for output in follower.turn([Input::Replicate(records)]) {
-        if let Output::BeginEpoch(job) = output {
+    for output in follower.step([Input::Replicate(records)]) {
+        if let Output::StartEpoch(job) = output {
             job.run().unwrap();
-            follower.turn([Input::EpochBegun(job.epoch)]);
+            follower.step([Input::EpochStarted(job.epoch)]);
         }
     }
-    let positions = |bench: &Bench| {
-        let (replica, log) = (&bench.replica, bench.replica.log());
+    let positions = |harness: &Harness| {
+        let (replica, log) = (&harness.replica, harness.replica.log());
         [replica.high_watermark(), log.log_start()].map(Offset::get)
     };
     assert_eq!(positions(&follower), [4, 0]);
     follower.sync();
-    follower.finish(Input::Replicate(later));
+    follower.run(Input::Replicate(later));
     assert_eq!(positions(&follower), [4, 4]);
 }
 
 #[test]
-fn records_wait_for_the_epochs_file_as_it_was_last_asked_for() {
+fn records_wait_for_the_latest_epochs_file_job() {
     let (mut leader, mut follower) = (idle(), idle());
     leader.lead(4, &[]);
     leader.write(2);
     let fetch = follower.follow(4);
-    let records = answer(&leader, fetch, 100).unwrap();
-    follower.turn([Input::Replicate(records.clone())]);
+    let records = fetch_response(&leader, fetch, 100).unwrap();
+    follower.step([Input::Replicate(records.clone())]);
     // Before epoch 4 is durable, another leader makes the follower drop it and then sends the same
     // records.
     let fetch = follower.follow(5);
-    follower.finish(Input::Diverged(Diverged {
+    follower.run(Input::Diverged(Diverged {
         fetch,
         epoch: None,
         end: Offset::ZERO,
@@ -334,51 +358,51 @@ fn records_wait_for_the_epochs_file_as_it_was_last_asked_for() {
     }));
     assert_eq!(follower.replica.log().last_epoch(), None);
     let leader_epoch = LeaderEpoch(5);
-    follower.turn([Input::Replicate(Records {
+    follower.step([Input::Replicate(Records {
         leader_epoch,
         ..records
     })]);
     for expected in [0, 2] {
-        follower.turn([Input::EpochBegun(LeaderEpoch(4))]);
+        follower.step([Input::EpochStarted(LeaderEpoch(4))]);
         assert_eq!(follower.replica.log().end(), Offset::new(expected));
     }
 }
 
 #[test]
-fn a_deposed_leader_answers_all_who_wait() {
-    let mut bench = idle();
-    bench.lead(1, &[FOLLOWER]);
-    bench.write(1);
-    bench.lead(2, &[FOLLOWER]);
-    let never_written = bench.request(batch_of(1, None));
-    bench.turn([Input::Append(never_written)]);
+fn a_deposed_leader_fails_all_pending_appends() {
+    let mut harness = idle();
+    harness.lead(1, &[FOLLOWER]);
+    harness.write(1);
+    harness.lead(2, &[FOLLOWER]);
+    let never_written = harness.request(batch_of(1, None));
+    harness.step([Input::Append(never_written)]);
     let epoch = LeaderEpoch(3);
-    let answers = bench
-        .finish(Input::Follow {
+    let responses = harness
+        .run(Input::Follow {
             is_leaving: false,
             epoch,
             loss_epoch: LeaderEpoch::default(),
         })
         .1;
-    let refusals = [
-        (1, Err(Refusal::OutcomeUnknown)),
-        (2, Err(Refusal::NotLeader)),
+    let rejections = [
+        (1, Err(Rejection::OutcomeUnknown)),
+        (2, Err(Rejection::NotLeader)),
     ];
-    assert_eq!(answers, refusals);
-    assert_eq!(bench.write(1), [(3, Err(Refusal::NotLeader))]);
+    assert_eq!(responses, rejections);
+    assert_eq!(harness.write(1), [(3, Err(Rejection::NotLeader))]);
 }
 
 #[test]
-fn a_new_leader_is_shown_when_all_that_it_found_is_committed() {
+fn a_new_leader_serves_reads_once_its_initial_log_is_committed() {
     let (mut old, mut new) = (idle(), idle());
     old.lead(1, &[]);
     old.write(3);
     let fetch = new.follow(1);
-    let Ok(mut records) = answer(&old, fetch, 100) else {
+    let Ok(mut records) = fetch_response(&old, fetch, 100) else {
         panic!("an empty log is a prefix of any log")
     };
     records.high_watermark = Offset::ZERO;
-    new.finish(Input::Replicate(records));
+    new.run(Input::Replicate(records));
     new.lead(2, &[FOLLOWER]);
     assert_eq!(new.replica.leader_epoch(), None);
     let fetch = old.follow(2);

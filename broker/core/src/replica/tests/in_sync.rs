@@ -1,6 +1,6 @@
 //! ISR changes for followers that join, lag or return, and the expiry of the leader's lease.
 
-use super::follower::{FOLLOWER, SILENT, answer, catch_up, idle};
+use super::follower::{FOLLOWER, SILENT, catch_up, fetch_response, idle};
 use super::*;
 
 fn at(offset: u64) -> Offset {
@@ -8,42 +8,42 @@ fn at(offset: u64) -> Offset {
 }
 
 #[test]
-fn a_follower_that_has_all_is_asked_for_once_and_again_on_each_tick() {
+fn a_caught_up_follower_is_proposed_once_and_again_on_each_tick() {
     let (mut leader, mut follower) = (idle(), idle());
     leader.lead_with(1, &[], &[FOLLOWER]);
     leader.write(3);
     let fetch = follower.follow(1);
     catch_up(&mut leader, &mut follower, fetch);
-    let asked = ProposedInSync {
-        resigns_for: None,
+    let proposal = ProposedInSync {
+        resign_in_favor_of: None,
         leader_epoch: LeaderEpoch(1),
         partition_epoch: 1,
         in_sync: vec![FOLLOWER],
     };
-    assert_eq!(leader.asked.take(), Some(asked.clone()));
+    assert_eq!(leader.proposed.take(), Some(proposal.clone()));
     leader.write(1);
     assert_eq!(
         leader.replica.high_watermark(),
         at(3),
         "commits already wait for the follower"
     );
-    leader.finish(Input::Tick);
-    assert_eq!(leader.asked.take(), Some(asked));
+    leader.run(Input::Tick);
+    assert_eq!(leader.proposed.take(), Some(proposal));
     leader.lead_with(1, &[FOLLOWER], &[]);
-    leader.finish(Input::Tick);
-    assert_eq!(leader.asked, None);
+    leader.run(Input::Tick);
+    assert_eq!(leader.proposed, None);
 }
 
 #[test]
-fn a_follower_joins_only_with_all_that_a_new_leader_has_found() {
+fn a_follower_joins_only_once_it_has_the_new_leaders_initial_log() {
     let (mut leader, mut follower) = (idle(), idle());
     leader.lead(1, &[]);
     leader.write(3);
     let fetch = follower.follow(1);
-    let records = answer(&leader, fetch, 100).unwrap();
+    let records = fetch_response(&leader, fetch, 100).unwrap();
     leader.write(3);
     // The new leader does not know what its predecessor committed.
-    let mut new = Bench::open(Arc::new(leader.disk.snapshot()), config(Durability::Fsync));
+    let mut new = Harness::open(Arc::new(leader.disk.snapshot()), config(Durability::Fsync));
     new.lead_with(2, &[SILENT], &[FOLLOWER]);
     let fetch = follower.follow(2);
     let leader_epoch = LeaderEpoch(2);
@@ -51,34 +51,31 @@ fn a_follower_joins_only_with_all_that_a_new_leader_has_found() {
         leader_epoch,
         ..records
     };
-    let fetch = follower
-        .finish(Input::Replicate(records))
-        .0
-        .unwrap_or(fetch);
+    let fetch = follower.run(Input::Replicate(records)).0.unwrap_or(fetch);
     assert_eq!(fetch.stored_end, at(3));
-    new.finish(Input::Fetched {
-        by: FOLLOWER,
+    new.run(Input::Fetched {
+        follower: FOLLOWER,
         fetch,
     });
     assert_eq!(
-        (new.replica.high_watermark(), new.asked.take()),
+        (new.replica.high_watermark(), new.proposed.take()),
         (at(0), None)
     );
     catch_up(&mut new, &mut follower, fetch);
-    assert_eq!(new.asked.unwrap().in_sync, [FOLLOWER, SILENT]);
+    assert_eq!(new.proposed.unwrap().in_sync, [FOLLOWER, SILENT]);
 }
 
 #[test]
-fn a_member_that_is_silent_while_records_come_is_left_out() {
+fn a_member_that_stops_fetching_under_load_is_removed() {
     let mut leader = idle();
     leader.lead(1, &[SILENT]);
     assert!(leader.write(1).is_empty());
     leader.now.monotonic_ms += 10_000;
-    leader.finish(Input::Tick);
-    assert_eq!(leader.asked, None);
+    leader.run(Input::Tick);
+    assert_eq!(leader.proposed, None);
     leader.now.monotonic_ms += 10_001;
-    leader.finish(Input::Tick);
-    assert_eq!(leader.asked.take().unwrap().in_sync, []);
+    leader.run(Input::Tick);
+    assert_eq!(leader.proposed.take().unwrap().in_sync, []);
     assert_eq!(
         leader.replica.high_watermark(),
         at(0),
@@ -87,19 +84,19 @@ fn a_member_that_is_silent_while_records_come_is_left_out() {
 }
 
 #[test]
-fn what_the_metadata_has_not_taken_in_commits_nothing_for_a_set_that_is_too_small() {
+fn a_pending_proposal_does_not_satisfy_the_minimum_isr() {
     let strict = ReplicaConfig {
         min_in_sync: 2,
         ..config(Durability::Fsync)
     };
-    let mut leader = Bench::open(Arc::new(SimDisk::new(8)), strict);
+    let mut leader = Harness::open(Arc::new(SimDisk::new(8)), strict);
     let mut follower = idle();
     leader.lead_with(1, &[FOLLOWER], &[]);
     leader.write(3);
     leader.lead_with(1, &[], &[FOLLOWER]);
     let fetch = follower.follow(1);
     catch_up(&mut leader, &mut follower, fetch);
-    assert_eq!(leader.asked.take().unwrap().in_sync, [FOLLOWER]);
+    assert_eq!(leader.proposed.take().unwrap().in_sync, [FOLLOWER]);
     assert_eq!(
         leader.replica.high_watermark(),
         at(0),
@@ -110,30 +107,30 @@ fn what_the_metadata_has_not_taken_in_commits_nothing_for_a_set_that_is_too_smal
 }
 
 #[test]
-fn a_leader_that_is_cut_off_takes_and_confirms_nothing() {
+fn a_leader_without_a_lease_accepts_and_acknowledges_nothing() {
     let (mut leader, mut follower) = (idle(), idle());
     leader.lead(1, &[FOLLOWER]);
     assert!(leader.write(1).is_empty());
-    leader.cut_off = true;
-    let refused = [
-        (1, Err(Refusal::OutcomeUnknown)),
-        (2, Err(Refusal::NotLeader)),
+    leader.lease_expired = true;
+    let rejected = [
+        (1, Err(Rejection::OutcomeUnknown)),
+        (2, Err(Rejection::NotLeader)),
     ];
-    assert_eq!(leader.write(1), refused);
-    leader.cut_off = false;
+    assert_eq!(leader.write(1), rejected);
+    leader.lease_expired = false;
     assert!(leader.write(1).is_empty());
     let fetch = follower.follow(1);
-    let answers = catch_up(&mut leader, &mut follower, fetch);
-    assert_eq!(stored(&answers[0].1), (1, 1, false));
-    assert_eq!(answers.len(), 1);
+    let responses = catch_up(&mut leader, &mut follower, fetch);
+    assert_eq!(stored(&responses[0].1), (1, 1, false));
+    assert_eq!(responses.len(), 1);
 }
 
 #[test]
-fn a_follower_that_was_away_for_long_begins_anew_where_copies_of_the_leaders_log_begin() {
+fn a_follower_far_behind_resets_to_the_leaders_first_replicable_offset() {
     let mut small = config(Durability::Fsync);
     small.log.segment_bytes = 200;
-    let mut leader = Bench::open(Arc::new(SimDisk::new(8)), small.clone());
-    let mut follower = Bench::open(Arc::new(SimDisk::new(9)), small);
+    let mut leader = Harness::open(Arc::new(SimDisk::new(8)), small.clone());
+    let mut follower = Harness::open(Arc::new(SimDisk::new(9)), small);
     leader.lead(1, &[]);
     leader.write(2);
     let fetch = follower.follow(1);
@@ -143,7 +140,7 @@ fn a_follower_that_was_away_for_long_begins_anew_where_copies_of_the_leaders_log
     }
     // In the middle of a batch.
     let (ticket, before) = (Ticket(99), Some(at(18)));
-    leader.finish(Input::DeleteRecords { ticket, before });
+    leader.run(Input::DeleteRecords { ticket, before });
     while leader.replica.reclaim(10).unwrap() {}
     leader.lead(2, &[]);
     let fetch = follower.follow(2);
@@ -151,7 +148,7 @@ fn a_follower_that_was_away_for_long_begins_anew_where_copies_of_the_leaders_log
     let log = follower.replica.log();
     assert_eq!((log.log_start(), log.end()), (at(18), at(29)));
     assert!(log.copy_start() > at(2));
-    let from_18 = |bench: &Bench| bench.replica.view().read(at(18), Offset::MAX, 1 << 20);
+    let from_18 = |harness: &Harness| harness.replica.view().read(at(18), Offset::MAX, 1 << 20);
     let (copy, original) = (from_18(&follower).unwrap(), from_18(&leader).unwrap());
     assert_eq!(copy.bytes, original.bytes);
 }

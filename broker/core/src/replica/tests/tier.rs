@@ -20,23 +20,23 @@ fn tiered() -> ReplicaConfig {
 }
 
 /// A replica with this many sealed segments, a minute apart, and an active one.
-fn filled(config: ReplicaConfig, sealed: u64) -> Bench {
-    let mut bench = Bench::new(Durability::Fsync);
-    bench.turn([Input::Configure(config)]);
+fn filled(config: ReplicaConfig, sealed: u64) -> Harness {
+    let mut harness = Harness::new(Durability::Fsync);
+    harness.step([Input::Configure(config)]);
     for _ in 0..=sealed {
-        let request = bench.request(batch_of(RECORDS as usize, None));
-        bench.append(request);
-        bench.sync();
-        bench.now.wall_ms += MINUTE_MS as i64;
-        bench.now.monotonic_ms += MINUTE_MS;
+        let request = harness.request(batch_of(RECORDS as usize, None));
+        harness.append(request);
+        harness.sync();
+        harness.now.wall_ms += MINUTE_MS as i64;
+        harness.now.monotonic_ms += MINUTE_MS;
     }
-    let view = bench.replica.tier_view();
+    let view = harness.replica.tier_view();
     assert_eq!(view.sealed.len() as u64, sealed);
     assert_eq!(
         (view.limit, view.end),
         (segment(sealed + 1), segment(sealed + 1))
     );
-    bench
+    harness
 }
 
 /// Returns the base offset of segment `number`.
@@ -44,15 +44,15 @@ fn segment(number: u64) -> Offset {
     Offset::new(number * RECORDS)
 }
 
-impl Bench {
+impl Harness {
     /// Runs a step and its jobs. Returns the log start and local start as segment numbers, and the
     /// number of segments on disk.
     fn settle(&mut self, input: Input) -> (u64, u64, usize) {
-        let outputs = self.turn([input]);
+        let outputs = self.step([input]);
         for output in outputs {
             if let Output::MoveStart(job) = output {
                 job.run().unwrap();
-                let outputs = self.turn([Input::StartMoved(job.log_start)]);
+                let outputs = self.step([Input::StartMoved(job.log_start)]);
                 let reclaims = |output: &Output| matches!(output, Output::NeedReclaim);
                 assert!(outputs.iter().any(reclaims));
             }
@@ -71,7 +71,7 @@ fn head(end: u64) -> Input {
     Input::Tiered {
         start: Offset::ZERO,
         end: segment(end),
-        eager: false,
+        eager_local_deletion: false,
     }
 }
 
@@ -79,7 +79,7 @@ fn eager(end: u64) -> Input {
     Input::Tiered {
         start: Offset::ZERO,
         end: segment(end),
-        eager: true,
+        eager_local_deletion: true,
     }
 }
 
@@ -90,144 +90,144 @@ fn retain(start: u64) -> Input {
 }
 
 #[test]
-fn what_is_not_in_the_tier_stays_whatever_asks_for_its_room() {
+fn untiered_segments_are_never_dropped() {
     let greedy = ReplicaConfig {
         local_retention_ms: Some(0),
         local_retention_bytes: Some(0),
         ..tiered()
     };
-    let mut bench = filled(greedy, 4);
-    bench.storage_full = true;
-    assert_eq!(bench.settle(Input::Tick), (0, 0, 5));
-    assert_eq!(bench.settle(eager(0)), (0, 0, 5));
+    let mut harness = filled(greedy, 4);
+    harness.storage_full = true;
+    assert_eq!(harness.settle(Input::Tick), (0, 0, 5));
+    assert_eq!(harness.settle(eager(0)), (0, 0, 5));
     let within = Input::Tiered {
         start: Offset::ZERO,
         end: segment(2).plus(3),
-        eager: true,
+        eager_local_deletion: true,
     };
-    assert_eq!(bench.settle(within), (0, 2, 3), "whole segments only");
-    assert_eq!(bench.settle(Input::Tick), (0, 2, 3));
+    assert_eq!(harness.settle(within), (0, 2, 3), "whole segments only");
+    assert_eq!(harness.settle(Input::Tick), (0, 2, 3));
     assert_eq!(
-        bench.settle(eager(5)),
+        harness.settle(eager(5)),
         (0, 4, 1),
         "never the active segment"
     );
 }
 
 #[test]
-fn an_eager_tier_takes_the_local_copies_with_the_head() {
-    let mut bench = filled(tiered(), 3);
-    assert_eq!(bench.settle(eager(2)), (0, 2, 2));
-    assert_eq!(bench.settle(eager(3)), (0, 3, 1));
-    let view = bench.replica.tier_view();
+fn an_eager_tier_drops_local_copies_on_each_head() {
+    let mut harness = filled(tiered(), 3);
+    assert_eq!(harness.settle(eager(2)), (0, 2, 2));
+    assert_eq!(harness.settle(eager(3)), (0, 3, 1));
+    let view = harness.replica.tier_view();
     assert_eq!((view.log_start, view.local_start), (segment(0), segment(3)));
     assert!(view.sealed.is_empty());
 }
 
 #[test]
-fn the_local_start_is_shown_to_readers_before_a_copy_goes() {
-    let mut bench = filled(tiered(), 2);
-    let outputs = bench.turn([eager(1)]);
+fn the_local_start_is_published_before_a_copy_is_deleted() {
+    let mut harness = filled(tiered(), 2);
+    let outputs = harness.step([eager(1)]);
     assert!(matches!(
         outputs.as_slice(),
-        [Output::Published, Output::MoveStart(job)] if job.local_start == segment(1)
+        [Output::Publish, Output::MoveStart(job)] if job.local_start == segment(1)
     ));
-    assert_eq!(bench.replica.view().local_start(), segment(1));
-    assert!(!bench.replica.reclaim(9).unwrap());
+    assert_eq!(harness.replica.view().local_start(), segment(1));
+    assert!(!harness.replica.reclaim(9).unwrap());
     assert_eq!(
-        bench.replica.log().segment_count(),
+        harness.replica.log().segment_count(),
         3,
         "nothing is unlinked before the local start is durable"
     );
 }
 
 #[test]
-fn local_copies_stay_as_long_as_local_retention_says() {
+fn local_copies_follow_local_retention() {
     let by_age = ReplicaConfig {
         local_retention_ms: Some(3 * MINUTE_MS),
         ..tiered()
     };
-    let mut bench = filled(by_age, 4);
-    bench.settle(head(4));
+    let mut harness = filled(by_age, 4);
+    harness.settle(head(4));
     // Appended five, four, three and two minutes ago, with one minute of uncertainty.
-    assert_eq!(bench.settle(Input::Tick), (0, 2, 3));
+    assert_eq!(harness.settle(Input::Tick), (0, 2, 3));
 
-    let mut bench = filled(tiered(), 4);
-    bench.settle(head(4));
-    assert_eq!(bench.settle(Input::Tick), (0, 0, 5), "there is no bound");
-    let segment_bytes = bench.replica.tier_view().sealed[0].size_bytes;
+    let mut harness = filled(tiered(), 4);
+    harness.settle(head(4));
+    assert_eq!(harness.settle(Input::Tick), (0, 0, 5), "there is no bound");
+    let segment_bytes = harness.replica.tier_view().sealed[0].size_bytes;
     let by_size = ReplicaConfig {
         local_retention_bytes: Some(3 * segment_bytes),
         ..tiered()
     };
-    bench.turn([Input::Configure(by_size)]);
-    assert_eq!(bench.settle(Input::Tick), (0, 2, 3));
+    harness.step([Input::Configure(by_size)]);
+    assert_eq!(harness.settle(Input::Tick), (0, 2, 3));
 }
 
 #[test]
-fn while_storage_is_full_everything_that_is_safe_in_the_tier_goes() {
-    let mut bench = filled(tiered(), 4);
-    bench.settle(head(3));
-    assert_eq!(bench.settle(Input::Tick), (0, 0, 5));
-    bench.storage_full = true;
-    assert_eq!(bench.settle(Input::Tick), (0, 3, 2));
+fn a_full_disk_drops_all_tiered_copies() {
+    let mut harness = filled(tiered(), 4);
+    harness.settle(head(3));
+    assert_eq!(harness.settle(Input::Tick), (0, 0, 5));
+    harness.storage_full = true;
+    assert_eq!(harness.settle(Input::Tick), (0, 3, 2));
 }
 
 #[test]
-fn on_a_disk_that_is_too_full_to_roll_the_copies_go_all_the_same() {
-    let mut bench = filled(tiered(), 3);
-    bench.settle(head(3));
-    bench.now.monotonic_ms += 86_400_000;
-    bench.storage_full = true;
-    let fault = bench.disk.inject(Fault::once(SimOp::Open).full());
-    assert_eq!(bench.settle(Input::Tick), (0, 3, 1));
+fn copies_are_dropped_even_if_the_disk_is_too_full_to_roll() {
+    let mut harness = filled(tiered(), 3);
+    harness.settle(head(3));
+    harness.now.monotonic_ms += 86_400_000;
+    harness.storage_full = true;
+    let fault = harness.disk.inject(Fault::once(SimOp::Open).full());
+    assert_eq!(harness.settle(Input::Tick), (0, 3, 1));
     assert_eq!(
-        bench.disk.trigger_count(fault),
+        harness.disk.trigger_count(fault),
         1,
         "the active segment was due"
     );
 }
 
 #[test]
-fn a_suspect_wall_clock_sends_no_local_copy_away_by_age() {
+fn a_suspect_wall_clock_suspends_local_retention_by_age() {
     let both = ReplicaConfig {
         local_retention_ms: Some(MINUTE_MS),
         local_retention_bytes: Some(1 << 20),
         ..tiered()
     };
-    let mut bench = filled(both.clone(), 4);
-    bench.settle(head(4));
-    bench.wall_clock_suspect = true;
-    assert_eq!(bench.settle(Input::Tick), (0, 0, 5));
+    let mut harness = filled(both.clone(), 4);
+    harness.settle(head(4));
+    harness.wall_clock_suspect = true;
+    assert_eq!(harness.settle(Input::Tick), (0, 0, 5));
     let at_once = ReplicaConfig {
         local_retention_bytes: Some(1),
         ..both.clone()
     };
-    bench.turn([Input::Configure(at_once)]);
+    harness.step([Input::Configure(at_once)]);
     assert_eq!(
-        bench.settle(Input::Tick),
+        harness.settle(Input::Tick),
         (0, 4, 1),
         "bytes need no clock: the active segment is enough"
     );
-    let mut bench = filled(both, 4);
-    bench.settle(head(4));
-    assert_eq!(bench.settle(Input::Tick), (0, 4, 1));
+    let mut harness = filled(both, 4);
+    harness.settle(head(4));
+    assert_eq!(harness.settle(Input::Tick), (0, 4, 1));
 }
 
 #[test]
-fn total_retention_of_a_tiered_topic_is_the_planners() {
-    let mut bench = filled(tiered(), 4);
+fn the_planner_owns_total_retention_of_a_tiered_topic() {
+    let mut harness = filled(tiered(), 4);
     assert_eq!(
-        bench.settle(Input::Tick),
+        harness.settle(Input::Tick),
         (0, 0, 5),
         "its own retention would leave the active segment"
     );
-    bench.settle(eager(2));
-    assert_eq!(bench.settle(retain(1)), (1, 2, 3));
-    assert_eq!(bench.settle(retain(1)), (1, 2, 3), "it is there already");
-    assert_eq!(bench.settle(retain(0)), (1, 2, 3), "it never goes back");
+    harness.settle(eager(2));
+    assert_eq!(harness.settle(retain(1)), (1, 2, 3));
+    assert_eq!(harness.settle(retain(1)), (1, 2, 3), "it is there already");
+    assert_eq!(harness.settle(retain(0)), (1, 2, 3), "it never goes back");
     assert_eq!(
-        bench.settle(retain(3)),
+        harness.settle(retain(3)),
         (3, 3, 2),
         "the local start follows the log start"
     );
@@ -235,59 +235,59 @@ fn total_retention_of_a_tiered_topic_is_the_planners() {
 
 #[test]
 fn a_log_start_beyond_the_high_watermark_is_ignored() {
-    let mut bench = filled(tiered(), 2);
-    assert_eq!(bench.settle(retain(4)), (0, 0, 3));
-    assert!(bench.turn([retain(4)]).is_empty());
-    assert_eq!(bench.settle(retain(3)).0, 3);
+    let mut harness = filled(tiered(), 2);
+    assert_eq!(harness.settle(retain(4)), (0, 0, 3));
+    assert!(harness.step([retain(4)]).is_empty());
+    assert_eq!(harness.settle(retain(3)).0, 3);
 }
 
 #[test]
 fn a_replica_that_does_not_lead_moves_no_log_start() {
-    let mut bench = filled(tiered(), 2);
+    let mut harness = filled(tiered(), 2);
     let epoch = LeaderEpoch(2);
-    bench.turn([Input::Follow {
+    harness.step([Input::Follow {
         is_leaving: false,
         epoch,
         loss_epoch: LeaderEpoch::default(),
     }]);
-    assert!(bench.turn([retain(1)]).is_empty());
-    assert_eq!(bench.replica.log().log_start(), Offset::ZERO);
+    assert!(harness.step([retain(1)]).is_empty());
+    assert_eq!(harness.replica.log().log_start(), Offset::ZERO);
 }
 
 #[test]
-fn with_tiering_turned_off_the_planner_stays_until_nothing_is_in_the_tier() {
-    let mut bench = filled(tiered(), 4);
-    bench.settle(head(2));
+fn with_tiering_off_the_planner_owns_retention_until_the_tier_is_empty() {
+    let mut harness = filled(tiered(), 4);
+    harness.settle(head(2));
     let off = ReplicaConfig {
         tiering: false,
         local_retention_ms: Some(0),
         ..tiered()
     };
-    bench.turn([Input::Configure(off)]);
+    harness.step([Input::Configure(off)]);
     assert_eq!(
-        bench.settle(Input::Tick),
+        harness.settle(Input::Tick),
         (0, 2, 3),
         "tiered records stay readable, and the rest is not tiered"
     );
-    bench.storage_full = true;
-    assert_eq!(bench.settle(Input::Tick), (0, 2, 3));
-    bench.storage_full = false;
+    harness.storage_full = true;
+    assert_eq!(harness.settle(Input::Tick), (0, 2, 3));
+    harness.storage_full = false;
     // From here on the tier is empty, so the replica's own retention deletes every sealed segment.
-    assert_eq!(bench.settle(retain(2)), (2, 2, 3));
-    assert_eq!(bench.settle(Input::Tick), (4, 4, 1));
+    assert_eq!(harness.settle(retain(2)), (2, 2, 3));
+    assert_eq!(harness.settle(Input::Tick), (4, 4, 1));
 }
 
 #[test]
-fn a_replica_that_has_not_heard_of_a_head_yet_leaves_what_is_in_the_tier_alone() {
-    let mut bench = filled(tiered(), 4);
-    bench.settle(eager(2));
-    let Bench { replica, .. } = bench;
+fn a_replica_without_a_head_yet_keeps_its_tiered_records() {
+    let mut harness = filled(tiered(), 4);
+    harness.settle(eager(2));
+    let Harness { replica, .. } = harness;
     let off = ReplicaConfig {
         tiering: false,
         ..tiered()
     };
-    bench.replica = Replica::new(replica.local.log, off);
-    bench.turn([Input::Lead {
+    harness.replica = Replica::new(replica.local.log, off);
+    harness.step([Input::Lead {
         unclean: None,
         successors: None,
         epoch: LeaderEpoch(2),
@@ -295,28 +295,28 @@ fn a_replica_that_has_not_heard_of_a_head_yet_leaves_what_is_in_the_tier_alone()
         in_sync: Vec::new(),
         followers: Vec::new(),
     }]);
-    assert_eq!(bench.settle(Input::Tick), (0, 2, 3));
+    assert_eq!(harness.settle(Input::Tick), (0, 2, 3));
 }
 
 #[test]
-fn a_leader_that_has_lost_records_of_the_tier_goes_on_behind_them() {
+fn a_leader_that_lost_tiered_records_continues_after_them() {
     let disk = filled(tiered(), 1).disk;
-    let mut bench = Bench::open(disk, tiered());
-    bench.turn([head(9)]);
-    let outputs = bench.turn([lead()]);
-    let cuts = |output: &Output| matches!(output, Output::NeedTruncate);
-    assert!(outputs.iter().any(cuts));
-    let early = bench.request(batch_of(1, None));
-    assert_eq!(bench.append(early)[0].1, Err(Refusal::NotLeader));
-    assert_eq!(bench.replica.leader_epoch(), None);
+    let mut harness = Harness::open(disk, tiered());
+    harness.step([head(9)]);
+    let outputs = harness.step([lead()]);
+    let truncates = |output: &Output| matches!(output, Output::NeedTruncate);
+    assert!(outputs.iter().any(truncates));
+    let early = harness.request(batch_of(1, None));
+    assert_eq!(harness.append(early)[0].1, Err(Rejection::NotLeader));
+    assert_eq!(harness.replica.leader_epoch(), None);
 
-    bench.replica.truncate().unwrap();
-    let request = bench.request(batch_of(1, None));
-    bench.append(request);
-    let answers = bench.sync();
+    harness.replica.truncate().unwrap();
+    let request = harness.request(batch_of(1, None));
+    harness.append(request);
+    let responses = harness.sync();
     let next = segment(9).get();
-    assert_eq!(stored(&answers[0].1), (next, next, false));
-    let view = bench.replica.tier_view();
+    assert_eq!(stored(&responses[0].1), (next, next, false));
+    let view = harness.replica.tier_view();
     assert_eq!((view.log_start, view.local_start), (segment(0), segment(9)));
     assert_eq!(view.leader_epoch, Some(LeaderEpoch(1)));
 }
@@ -324,23 +324,27 @@ fn a_leader_that_has_lost_records_of_the_tier_goes_on_behind_them() {
 /// A replica with four segments of epoch 1, `committed` of them known to be committed, wins an
 /// unclean election. The tier holds two segments. Returns its local start and log end once it
 /// serves.
-fn after_unclean_election(committed: u64, tier_epoch: u32, waits: bool) -> (Offset, Offset) {
-    let Bench { disk, replica, .. } = filled(tiered(), 4);
+fn after_unclean_election(
+    committed: u64,
+    tier_epoch: u32,
+    follows_first: bool,
+) -> (Offset, Offset) {
+    let Harness { disk, replica, .. } = filled(tiered(), 4);
     let (end, epoch) = (segment(committed), LeaderEpoch(1));
     let mark = headwater_log::CommitMark { end, epoch };
     replica.log().write_commit_mark(mark).unwrap();
     drop(replica);
-    let mut bench = Bench::open(disk, tiered());
+    let mut harness = Harness::open(disk, tiered());
     let (loss_epoch, tier_epoch) = (LeaderEpoch(5), LeaderEpoch(tier_epoch));
-    bench.turn([head(2)]);
-    if waits {
-        bench.turn([Input::Follow {
+    harness.step([head(2)]);
+    if follows_first {
+        harness.step([Input::Follow {
             epoch: loss_epoch,
             loss_epoch,
             is_leaving: false,
         }]);
     }
-    bench.turn([Input::Lead {
+    harness.step([Input::Lead {
         successors: Some(Vec::new()),
         unclean: Some(crate::replica::UncleanElection {
             loss_epoch,
@@ -351,20 +355,20 @@ fn after_unclean_election(committed: u64, tier_epoch: u32, waits: bool) -> (Offs
         in_sync: Vec::new(),
         followers: Vec::new(),
     }]);
-    bench.replica.truncate().unwrap();
-    bench.turn([Input::Tick]);
-    let view = bench.replica.tier_view();
+    harness.replica.truncate().unwrap();
+    harness.step([Input::Tick]);
+    let view = harness.replica.tier_view();
     assert_eq!(view.leader_epoch, Some(LeaderEpoch(6)));
     (view.local_start, view.end)
 }
 
 #[test]
 fn an_unclean_leader_discards_only_a_tail_that_a_later_leader_may_have_replaced_in_the_tier() {
-    for waits in [false, true] {
-        let replaced = after_unclean_election(1, 2, waits);
+    for follows_first in [false, true] {
+        let replaced = after_unclean_election(1, 2, follows_first);
         assert_eq!(replaced, (segment(2), segment(2)));
         for (committed, tier_epoch) in [(2, 2), (1, 1)] {
-            let (_, end) = after_unclean_election(committed, tier_epoch, waits);
+            let (_, end) = after_unclean_election(committed, tier_epoch, follows_first);
             assert!(end >= segment(4), "{committed} {tier_epoch}");
         }
     }
@@ -372,16 +376,16 @@ fn an_unclean_leader_discards_only_a_tail_that_a_later_leader_may_have_replaced_
 
 #[test]
 fn a_failed_replica_drops_nothing() {
-    let mut bench = filled(tiered(), 2);
-    bench.turn([Input::Abandon]);
-    assert!(bench.turn([eager(2), retain(1), Input::Tick]).is_empty());
-    assert_eq!(bench.replica.log().local_start(), Offset::ZERO);
+    let mut harness = filled(tiered(), 2);
+    harness.step([Input::Abandon]);
+    assert!(harness.step([eager(2), retain(1), Input::Tick]).is_empty());
+    assert_eq!(harness.replica.log().local_start(), Offset::ZERO);
 }
 
 #[test]
-fn what_a_stop_kept_from_being_reclaimed_goes_at_the_next_start() {
-    let mut bench = filled(tiered(), 3);
-    let outputs = bench.turn([eager(3)]);
+fn segments_left_by_a_stop_are_reclaimed_at_the_next_start() {
+    let mut harness = filled(tiered(), 3);
+    let outputs = harness.step([eager(3)]);
     let job = outputs.into_iter().find_map(|output| match output {
         Output::MoveStart(job) => Some(job),
         _ => None,
@@ -390,15 +394,15 @@ fn what_a_stop_kept_from_being_reclaimed_goes_at_the_next_start() {
     job.expect("all sealed segments can be dropped")
         .run()
         .unwrap();
-    let disk = bench.disk.clone();
-    drop(bench);
-    let mut bench = Bench::open(disk, tiered());
-    let outputs = bench.turn([lead()]);
+    let disk = harness.disk.clone();
+    drop(harness);
+    let mut harness = Harness::open(disk, tiered());
+    let outputs = harness.step([lead()]);
     assert!(matches!(
         outputs[..],
-        [Output::Published, Output::NeedReclaim]
+        [Output::Publish, Output::NeedReclaim]
     ));
-    while bench.replica.reclaim(1).unwrap() {}
-    let log = bench.replica.log();
+    while harness.replica.reclaim(1).unwrap() {}
+    let log = harness.replica.log();
     assert_eq!((log.local_start(), log.segment_count()), (segment(3), 1));
 }

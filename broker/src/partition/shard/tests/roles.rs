@@ -45,7 +45,7 @@ impl Bench {
             producers: Default::default(),
             fetch: Fetch {
                 log_start: None,
-                refused_truncation: None,
+                rejected_truncation: None,
                 is_leaving: false,
                 leader_epoch: LeaderEpoch(epoch),
                 from,
@@ -138,7 +138,7 @@ fn what_a_follower_says_before_its_leader_has_heard_of_it_counts() {
         last_epoch: Some(LeaderEpoch(2)),
         stored_end: Offset::new(1),
         log_start: None,
-        refused_truncation: None,
+        rejected_truncation: None,
         is_leaving: false,
     };
     let by = OTHER;

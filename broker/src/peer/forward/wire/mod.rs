@@ -10,7 +10,7 @@ mod tests;
 
 use bytes::Bytes;
 use headwater_core::metadata::SAFETY_LEVEL;
-use headwater_core::replica::{Acks, DuplicateIf, Order, PipelinePosition};
+use headwater_core::replica::{Acks, DuplicateMatch, Order, PipelinePosition};
 use headwater_record::Offset;
 
 use self::legacy::Legacy;
@@ -24,7 +24,7 @@ pub(crate) struct Terms {
     pub(crate) acks: Acks,
     pub(crate) expected_offset: Option<Offset>,
     pub(crate) order: Option<Order>,
-    pub(crate) duplicate_if: DuplicateIf,
+    pub(crate) duplicate_if: DuplicateMatch,
     pub(crate) pipeline: PipelinePosition,
 }
 

@@ -13,7 +13,7 @@ use headwater_core::metadata::{
     RegisterBroker, TopicConfig,
 };
 use headwater_core::names::TopicName;
-use headwater_core::replica::{Acks, Outcome, Peer, Refusal};
+use headwater_core::replica::{Acks, Outcome, Peer, Rejection};
 use headwater_log::{
     DiskGuard, FileCache, GuardLimits, Journal, JournalLimits, Log, LogEnv, MarkStore, OsDisk,
     PartitionKey, TopicDisposition, Trash,
@@ -314,7 +314,7 @@ impl Node {
         key: PartitionKey,
         acks: Acks,
         bytes: usize,
-    ) -> Result<Outcome, Refusal> {
+    ) -> Result<Outcome, Rejection> {
         let partition = self.registry.get(key).unwrap();
         partition.start_append(acks, bytes).await.unwrap()
     }

@@ -3,107 +3,119 @@
 use super::*;
 use crate::group::testing::offset;
 
-impl Bench {
-    fn commit_as(&mut self, by: &Caller, at: u64) -> Result<(), Refusal> {
-        let offsets = vec![(partition(1, 0), offset(at))];
-        let by = by.clone();
-        match self.ask_classic(classic::Request::Commit { by, offsets })? {
-            classic::Answer::Committed(mut results) => results.pop().unwrap(),
+impl Harness {
+    fn commit_as(&mut self, caller: &Caller, position: u64) -> Result<(), Rejection> {
+        let offsets = vec![(partition(1, 0), offset(position))];
+        let caller = caller.clone();
+        match self.request_classic(classic::Request::Commit { caller, offsets })? {
+            classic::Response::Committed(mut results) => results.pop().unwrap(),
             other => panic!("{other:?}"),
         }
     }
 
-    fn commit_from_outside(&mut self, at: u64) -> Result<(), Refusal> {
-        let offsets = vec![(partition(1, 0), offset(at))];
-        self.ask(GROUP, Request::Commit { by: None, offsets })
-            .map(drop)
+    fn commit_from_outside(&mut self, position: u64) -> Result<(), Rejection> {
+        let offsets = vec![(partition(1, 0), offset(position))];
+        self.request(
+            GROUP,
+            Request::Commit {
+                caller: None,
+                offsets,
+            },
+        )
+        .map(drop)
     }
 
     fn committed(&mut self) -> Progress {
         let partitions = Some(vec![partition(1, 0)]);
         match self
-            .ask(GROUP, Request::FetchOffsets { partitions })
+            .request(GROUP, Request::FetchOffsets { partitions })
             .unwrap()
         {
-            Answer::Offsets(mut offsets) => offsets.pop().unwrap().1,
+            Response::Offsets(mut offsets) => offsets.pop().unwrap().1,
             other => panic!("{other:?}"),
         }
     }
 }
 
 #[test]
-fn only_members_of_the_present_generation_commit() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    bench.commit_from_outside(1).unwrap();
-    let [leader, other] = bench.pair();
-    assert_eq!(bench.committed(), Progress::Committed(offset(1)));
-    bench.commit_as(&caller(&other), 2).unwrap();
-    let refused = bench.commit_from_outside(3).unwrap_err();
+fn only_members_of_the_current_generation_commit() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    harness.commit_from_outside(1).unwrap();
+    let [leader, other] = harness.stable_pair();
+    assert_eq!(harness.committed(), Progress::Committed(offset(1)));
+    harness.commit_as(&caller(&other), 2).unwrap();
+    let rejected = harness.commit_from_outside(3).unwrap_err();
     assert!(
-        matches!(refused, Refusal::GroupNotEmpty { .. }),
-        "{refused}"
+        matches!(rejected, Rejection::GroupNotEmpty { .. }),
+        "{rejected}"
     );
 
     // A member that must rejoin can still commit first.
-    let again = bench.join_classic(Join {
+    let again = harness.join_classic(Join {
         member: Some(leader.member.clone()),
         ..join("a")
     });
-    bench.commit_as(&caller(&other), 4).unwrap();
-    bench.join_classic(Join {
+    harness.commit_as(&caller(&other), 4).unwrap();
+    harness.join_classic(Join {
         member: Some(other.member.clone()),
         ..join("b")
     });
-    let next = bench.joined(again);
-    let early = bench.commit_as(&caller(&next), 5).unwrap_err();
+    let next = harness.expect_joined(again);
+    let early = harness.commit_as(&caller(&next), 5).unwrap_err();
     assert_eq!(early.reason(), Reason::RebalanceInProgress);
-    let late = bench.commit_as(&caller(&other), 5).unwrap_err();
+    let late = harness.commit_as(&caller(&other), 5).unwrap_err();
     assert_eq!(late.reason(), Reason::StaleGeneration);
-    let stranger = Caller {
+    let non_member = Caller {
         member: MemberId::new("x").unwrap(),
         ..caller(&next)
     };
-    let unknown = bench.commit_as(&stranger, 5).unwrap_err();
+    let unknown = harness.commit_as(&non_member, 5).unwrap_err();
     assert_eq!(unknown.reason(), Reason::UnknownMember);
-    assert_eq!(bench.committed(), Progress::Committed(offset(4)));
+    assert_eq!(harness.committed(), Progress::Committed(offset(4)));
 }
 
 #[test]
-fn offsets_of_topics_that_members_read_stay() {
-    let mut bench = Bench::new(&[("orders", 2), ("bills", 1)]);
+fn offsets_of_subscribed_topics_cannot_be_deleted() {
+    let mut harness = Harness::new(&[("orders", 2), ("bills", 1)]);
     for topic in [1, 2] {
         let offsets = vec![(partition(topic, 0), offset(1))];
-        bench
-            .ask(GROUP, Request::Commit { by: None, offsets })
+        harness
+            .request(
+                GROUP,
+                Request::Commit {
+                    caller: None,
+                    offsets,
+                },
+            )
             .unwrap();
     }
-    bench.pair();
+    harness.stable_pair();
     let partitions = vec![partition(1, 0), partition(2, 0)];
-    let deleted = bench
-        .ask(GROUP, Request::DeleteOffsets(partitions))
+    let deleted = harness
+        .request(GROUP, Request::DeleteOffsets(partitions))
         .unwrap();
-    let Answer::Partitions(deleted) = deleted else {
+    let Response::Partitions(deleted) = deleted else {
         panic!("{deleted:?}");
     };
-    assert!(matches!(deleted[0], Err(Refusal::TopicSubscribed { .. })));
+    assert!(matches!(deleted[0], Err(Rejection::TopicSubscribed { .. })));
     assert_eq!(deleted[1], Ok(()));
-    assert!(bench.ask(GROUP, Request::Delete).is_err());
+    assert!(harness.request(GROUP, Request::Delete).is_err());
 }
 
 #[test]
-fn classic_groups_survive_when_the_log_is_written_again() {
+fn classic_groups_survive_a_log_rewrite() {
     let config = GroupConfig {
-        log_bytes_rewrite: 0,
+        rewrite_threshold_bytes: 0,
         ..GroupConfig::default()
     };
-    let mut bench = Bench::with_config(&[("orders", 16)], config);
-    bench.watched = true;
-    let [leader, other] = bench.pair();
+    let mut harness = Harness::with_config(&[("orders", 16)], config);
+    harness.verify_rewrites = true;
+    let [leader, other] = harness.stable_pair();
     for at in 0..200 {
-        bench.commit_as(&caller(&other), at).unwrap();
+        harness.commit_as(&caller(&other), at).unwrap();
     }
-    assert!(bench.log_start > headwater_record::Offset::ZERO);
-    bench.restart();
-    bench.beat(&caller(&leader)).unwrap();
-    assert_eq!(bench.committed(), Progress::Committed(offset(199)));
+    assert!(harness.log_start > headwater_record::Offset::ZERO);
+    harness.restart();
+    harness.heartbeat(&caller(&leader)).unwrap();
+    assert_eq!(harness.committed(), Progress::Committed(offset(199)));
 }

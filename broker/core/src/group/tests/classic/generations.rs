@@ -3,17 +3,21 @@
 use super::*;
 
 #[test]
-fn members_meet_and_each_gets_what_the_leader_wrote_for_it() {
-    let mut bench = Bench::new(&[("orders", 16)]);
-    let first = bench.join_classic(join("a"));
-    bench.pass(2_000);
-    let second = bench.join_classic(join("b"));
-    bench.pass(2_000);
-    assert_eq!(bench.hear(first), None, "others may follow the second one");
-    assert_eq!(bench.group_state(), GroupState::Preparing);
-    bench.pass(1_000);
+fn members_join_and_each_receives_its_assignment_from_the_leader() {
+    let mut harness = Harness::new(&[("orders", 16)]);
+    let first = harness.join_classic(join("a"));
+    harness.advance(2_000);
+    let second = harness.join_classic(join("b"));
+    harness.advance(2_000);
+    assert_eq!(
+        harness.take_classic_response(first),
+        None,
+        "others may follow the second one"
+    );
+    assert_eq!(harness.group_state(), GroupState::Preparing);
+    harness.advance(1_000);
 
-    let (leader, other) = (bench.joined(first), bench.joined(second));
+    let (leader, other) = (harness.expect_joined(first), harness.expect_joined(second));
     assert_eq!(
         (&leader.leader, &other.leader),
         (&leader.member, &leader.member)
@@ -28,73 +32,80 @@ fn members_meet_and_each_gets_what_the_leader_wrote_for_it() {
         [(&leader.member, metadata), (&other.member, metadata)]
     );
     assert_eq!(other.members, [], "only the leader assigns");
-    assert_eq!(bench.group_state(), GroupState::Completing);
+    assert_eq!(harness.group_state(), GroupState::Completing);
 
-    let waits = bench.sync(&other, &[]);
-    assert_eq!(bench.hear(waits), None, "the leader has not decided");
-    let has = bench.sync(&leader, &[(&leader, "one"), (&other, "\0more\u{7f}")]);
-    assert_eq!(bench.synced(has).assignment, "one");
-    assert_eq!(bench.synced(waits).assignment, "\0more\u{7f}");
-    assert_eq!(bench.group_state(), GroupState::Stable);
-    bench.beat(&caller(&leader)).unwrap();
-    let again = bench.sync(&other, &[]);
+    let other_sync = harness.sync(&other, &[]);
     assert_eq!(
-        bench.synced(again).assignment,
+        harness.take_classic_response(other_sync),
+        None,
+        "the leader has not decided"
+    );
+    let leader_sync = harness.sync(&leader, &[(&leader, "one"), (&other, "\0more\u{7f}")]);
+    assert_eq!(harness.expect_synced(leader_sync).assignment, "one");
+    assert_eq!(harness.expect_synced(other_sync).assignment, "\0more\u{7f}");
+    assert_eq!(harness.group_state(), GroupState::Stable);
+    harness.heartbeat(&caller(&leader)).unwrap();
+    let again = harness.sync(&other, &[]);
+    assert_eq!(
+        harness.expect_synced(again).assignment,
         "\0more\u{7f}",
         "the response may be lost"
     );
 
-    let group = bench.describe_group();
-    let agreed = group.summary.agreed.unwrap();
+    let group = harness.describe_group();
+    let protocol = group.summary.classic_protocol.unwrap();
     assert_eq!(
-        (&*agreed.protocol_type, &*agreed.protocol),
+        (&*protocol.protocol_type, &*protocol.protocol),
         ("consumer", "range")
     );
-    let shown = &group.members[1];
-    assert_eq!(shown.client.address, "10.0.0.7");
-    assert_eq!(shown.assigned, [partition(1, 0), partition(1, 6)]);
-    assert_eq!(shown.classic.as_ref().unwrap().assignment, "\0more\u{7f}");
+    let described = &group.members[1];
+    assert_eq!(described.client.address, "10.0.0.7");
+    assert_eq!(described.assigned, [partition(1, 0), partition(1, 6)]);
+    assert_eq!(
+        described.classic.as_ref().unwrap().assignment,
+        "\0more\u{7f}"
+    );
 }
 
 #[test]
-fn nobody_hears_of_an_assignment_that_is_not_committed() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let first = bench.join_classic(join("a"));
-    bench.pass(3_000);
-    let leader = bench.joined(first);
-    bench.held_up = true;
-    let has = bench.sync(&leader, &[(&leader, "one")]);
-    assert_eq!(bench.hear(has), None);
-    bench.lose_uncommitted();
-    assert_eq!(bench.hear(has), None);
-    let refused = bench.beat(&caller(&leader)).unwrap_err();
+fn an_uncommitted_assignment_is_not_sent() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let first = harness.join_classic(join("a"));
+    harness.advance(3_000);
+    let leader = harness.expect_joined(first);
+    harness.commits_paused = true;
+    let sync = harness.sync(&leader, &[(&leader, "one")]);
+    assert_eq!(harness.take_classic_response(sync), None);
+    harness.lose_uncommitted();
+    assert_eq!(harness.take_classic_response(sync), None);
+    let rejected = harness.heartbeat(&caller(&leader)).unwrap_err();
     assert_eq!(
-        refused.reason(),
+        rejected.reason(),
         Reason::UnknownMember,
         "no generation was ever complete"
     );
 }
 
 #[test]
-fn who_joins_later_lets_all_others_join_again() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let [leader, other] = bench.pair();
-    let new = bench.join_classic(join("c"));
-    assert_eq!(bench.hear(new), None);
-    let refused = bench.beat(&caller(&leader)).unwrap_err();
-    assert_eq!(refused.reason(), Reason::RebalanceInProgress);
-    let early = bench.sync(&other, &[]);
-    let refused = bench.hear(early).unwrap().unwrap_err();
-    assert_eq!(refused.reason(), Reason::RebalanceInProgress);
+fn a_new_member_triggers_a_rebalance() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let [leader, other] = harness.stable_pair();
+    let new = harness.join_classic(join("c"));
+    assert_eq!(harness.take_classic_response(new), None);
+    let rejected = harness.heartbeat(&caller(&leader)).unwrap_err();
+    assert_eq!(rejected.reason(), Reason::RebalanceInProgress);
+    let early = harness.sync(&other, &[]);
+    let rejected = harness.take_classic_response(early).unwrap().unwrap_err();
+    assert_eq!(rejected.reason(), Reason::RebalanceInProgress);
 
     let again = |joined: &Joined, name: &str| Join {
         member: Some(joined.member.clone()),
         ..join(name)
     };
-    let first = bench.join_classic(again(&other, "b"));
-    assert_eq!(bench.hear(first), None);
-    let last = bench.join_classic(again(&leader, "a"));
-    let (led, last) = (bench.joined(last), bench.joined(first));
+    let first = harness.join_classic(again(&other, "b"));
+    assert_eq!(harness.take_classic_response(first), None);
+    let last = harness.join_classic(again(&leader, "a"));
+    let (led, last) = (harness.expect_joined(last), harness.expect_joined(first));
     assert_eq!(
         (&led.leader, led.members.len()),
         (&leader.member, 3),
@@ -102,93 +113,96 @@ fn who_joins_later_lets_all_others_join_again() {
     );
     assert_ne!(led.generation, leader.generation);
     assert_eq!(last.generation, led.generation);
-    let stale = bench.beat(&caller(&leader)).unwrap_err();
+    let stale = harness.heartbeat(&caller(&leader)).unwrap_err();
     assert_eq!(stale.reason(), Reason::StaleGeneration);
 }
 
 #[test]
-fn who_joins_again_without_need_disturbs_nobody_but_a_leader_may() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let [leader, other] = bench.pair();
-    let again = bench.join_classic(Join {
+fn an_unchanged_rejoin_triggers_a_rebalance_only_for_the_leader() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let [leader, other] = harness.stable_pair();
+    let again = harness.join_classic(Join {
         member: Some(other.member.clone()),
         ..join("b")
     });
-    assert_eq!(bench.joined(again), other);
-    bench.beat(&caller(&leader)).unwrap();
-    let divides_anew = bench.join_classic(Join {
+    assert_eq!(harness.expect_joined(again), other);
+    harness.heartbeat(&caller(&leader)).unwrap();
+    let leader_rejoin = harness.join_classic(Join {
         member: Some(leader.member.clone()),
         ..join("a")
     });
-    assert_eq!(bench.hear(divides_anew), None);
-    assert!(bench.beat(&caller(&other)).is_err());
+    assert_eq!(harness.take_classic_response(leader_rejoin), None);
+    assert!(harness.heartbeat(&caller(&other)).is_err());
 }
 
 #[test]
-fn the_protocol_is_the_one_that_most_like_best_of_those_that_all_know() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let knows = |client: &str, names: &[&str]| Join {
+fn the_most_preferred_common_protocol_is_selected() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let supporting = |client: &str, names: &[&str]| Join {
         protocols: protocols(names),
         ..join(client)
     };
     let joins = [
-        knows("a", &["own", "range", "sticky"]),
-        knows("b", &["sticky", "range"]),
-        knows("c", &["sticky", "range"]),
+        supporting("a", &["own", "range", "sticky"]),
+        supporting("b", &["sticky", "range"]),
+        supporting("c", &["sticky", "range"]),
     ];
-    let tickets = joins.map(|join| bench.join_classic(join));
-    let odd = bench.join_classic(knows("d", &["own"]));
-    let refused = bench.hear(odd).unwrap().unwrap_err();
-    assert_eq!(refused.reason(), Reason::GroupProtocolMismatch);
+    let tickets = joins.map(|join| harness.join_classic(join));
+    let incompatible = harness.join_classic(supporting("d", &["own"]));
+    let rejected = harness
+        .take_classic_response(incompatible)
+        .unwrap()
+        .unwrap_err();
+    assert_eq!(rejected.reason(), Reason::GroupProtocolMismatch);
     assert!(
-        refused
+        rejected
             .to_string()
             .contains("partition.assignment.strategy"),
-        "{refused}"
+        "{rejected}"
     );
-    bench.pass(3_000);
+    harness.advance(3_000);
     for ticket in tickets {
-        assert_eq!(bench.joined(ticket).protocol, "sticky");
+        assert_eq!(harness.expect_joined(ticket).protocol, "sticky");
     }
 }
 
 #[test]
-fn members_go_on_after_a_restart_of_the_coordinator() {
-    let mut bench = Bench::new(&[("orders", 16)]);
-    let [leader, other] = bench.pair();
-    let before = bench.describe_group();
-    bench.restart();
-    assert_eq!(bench.describe_group(), before);
+fn members_continue_after_a_coordinator_restart() {
+    let mut harness = Harness::new(&[("orders", 16)]);
+    let [leader, other] = harness.stable_pair();
+    let before = harness.describe_group();
+    harness.restart();
+    assert_eq!(harness.describe_group(), before);
     for member in [&leader, &other] {
-        bench.beat(&caller(member)).unwrap();
-        let again = bench.sync(member, &[]);
-        assert!(!bench.synced(again).assignment.is_empty());
+        harness.heartbeat(&caller(member)).unwrap();
+        let again = harness.sync(member, &[]);
+        assert!(!harness.expect_synced(again).assignment.is_empty());
     }
 }
 
 #[test]
-fn a_generation_that_a_restart_interrupts_is_not_begun_twice() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let [leader, other] = bench.pair();
-    let join_again = |bench: &mut Bench, member: &Joined, name: &str| {
-        bench.join_classic(Join {
+fn a_generation_interrupted_by_a_restart_is_not_reused() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let [leader, other] = harness.stable_pair();
+    let join_again = |harness: &mut Harness, member: &Joined, name: &str| {
+        harness.join_classic(Join {
             member: Some(member.member.clone()),
             ..join(name)
         })
     };
     let tickets = [
-        join_again(&mut bench, &leader, "a"),
-        join_again(&mut bench, &other, "b"),
+        join_again(&mut harness, &leader, "a"),
+        join_again(&mut harness, &other, "b"),
     ];
-    let [interrupted, _] = tickets.map(|ticket| bench.joined(ticket));
-    bench.restart();
-    let late = bench.sync(&interrupted, &[(&interrupted, "all")]);
-    let refused = bench.hear(late).unwrap().unwrap_err();
-    assert_eq!(refused.reason(), Reason::RebalanceInProgress);
+    let [interrupted, _] = tickets.map(|ticket| harness.expect_joined(ticket));
+    harness.restart();
+    let late = harness.sync(&interrupted, &[(&interrupted, "all")]);
+    let rejected = harness.take_classic_response(late).unwrap().unwrap_err();
+    assert_eq!(rejected.reason(), Reason::RebalanceInProgress);
     let tickets = [
-        join_again(&mut bench, &other, "b"),
-        join_again(&mut bench, &leader, "a"),
+        join_again(&mut harness, &other, "b"),
+        join_again(&mut harness, &leader, "a"),
     ];
-    let [next, _] = tickets.map(|ticket| bench.joined(ticket));
+    let [next, _] = tickets.map(|ticket| harness.expect_joined(ticket));
     assert!(next.generation.0 > interrupted.generation.0);
 }

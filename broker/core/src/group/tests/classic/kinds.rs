@@ -6,103 +6,118 @@ use crate::group::testing;
 
 #[test]
 fn a_group_changes_its_kind_only_while_it_is_empty() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let native = testing::Consumer::join(&mut bench, GROUP, testing::join("n", &["orders"]));
-    let refused = bench.join_classic(join("a"));
-    let refused = bench.hear(refused).unwrap().unwrap_err();
-    assert_eq!(refused.reason(), Reason::GroupProtocolMismatch);
-    let epoch = bench.describe_group().summary.epoch;
-    bench.ask(GROUP, Request::Leave(native.caller)).unwrap();
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let native = testing::Consumer::join(&mut harness, GROUP, testing::join("n", &["orders"]));
+    let rejected = harness.join_classic(join("a"));
+    let rejected = harness
+        .take_classic_response(rejected)
+        .unwrap()
+        .unwrap_err();
+    assert_eq!(rejected.reason(), Reason::GroupProtocolMismatch);
+    let epoch = harness.describe_group().summary.epoch;
+    harness
+        .request(GROUP, Request::Leave(native.caller))
+        .unwrap();
 
-    let [leader, other] = bench.pair();
-    let summary = bench.describe_group().summary;
+    let [leader, other] = harness.stable_pair();
+    let summary = harness.describe_group().summary;
     assert_eq!(summary.kind, GroupKind::Classic);
     assert!(summary.epoch > epoch, "the epoch keeps increasing");
     let native = || Request::Join(Box::new(testing::join("n", &["orders"])));
-    let refused = bench.ask(GROUP, native()).unwrap_err();
-    assert_eq!(refused.reason(), Reason::GroupProtocolMismatch);
+    let rejected = harness.request(GROUP, native()).unwrap_err();
+    assert_eq!(rejected.reason(), Reason::GroupProtocolMismatch);
 
-    bench.leave_classic(&leader.member).unwrap();
-    assert_eq!(bench.group_state(), GroupState::Preparing);
-    bench.leave_classic(&other.member).unwrap();
-    assert_eq!(bench.group_state(), GroupState::Empty);
-    bench.restart();
-    assert_eq!(bench.group_state(), GroupState::Empty);
-    bench.ask(GROUP, native()).unwrap();
-    let after = bench.describe_group().summary;
+    harness.leave_classic(&leader.member).unwrap();
+    assert_eq!(harness.group_state(), GroupState::Preparing);
+    harness.leave_classic(&other.member).unwrap();
+    assert_eq!(harness.group_state(), GroupState::Empty);
+    harness.restart();
+    assert_eq!(harness.group_state(), GroupState::Empty);
+    harness.request(GROUP, native()).unwrap();
+    let after = harness.describe_group().summary;
     assert_eq!(after.kind, GroupKind::Consumer);
     assert!(after.epoch > summary.epoch);
 }
 
 #[test]
-fn a_client_that_asks_for_it_gets_its_id_first() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let id_first = || Join {
-        id_first: true,
+fn a_member_id_is_issued_first_if_required() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let requiring_id = || Join {
+        require_known_member_id: true,
         ..join("a")
     };
-    let ticket = bench.join_classic(id_first());
-    let Some(Ok(classic::Answer::IdGiven(id))) = bench.hear(ticket) else {
+    let ticket = harness.join_classic(requiring_id());
+    let Some(Ok(classic::Response::MemberIdRequired(id))) = harness.take_classic_response(ticket)
+    else {
         panic!("an id comes first");
     };
     let with_id = || Join {
         member: Some(id.clone()),
-        ..id_first()
+        ..requiring_id()
     };
-    let ticket = bench.join_classic(with_id());
-    bench.pass(3_000);
-    assert_eq!(bench.joined(ticket).member, id);
-    bench.leave_classic(&id).unwrap();
-    let gone = bench.join_classic(with_id());
-    let refused = bench.hear(gone).unwrap().unwrap_err();
-    assert_eq!(refused.reason(), Reason::UnknownMember);
+    let ticket = harness.join_classic(with_id());
+    harness.advance(3_000);
+    assert_eq!(harness.expect_joined(ticket).member, id);
+    harness.leave_classic(&id).unwrap();
+    let stale_join = harness.join_classic(with_id());
+    let rejected = harness
+        .take_classic_response(stale_join)
+        .unwrap()
+        .unwrap_err();
+    assert_eq!(rejected.reason(), Reason::UnknownMember);
 
     let instance = Some(InstanceId::new("pod-0").unwrap());
-    let ticket = bench.join_classic(Join {
+    let ticket = harness.join_classic(Join {
         instance,
-        ..id_first()
+        ..requiring_id()
     });
-    bench.pass(3_000);
-    assert!(bench.joined(ticket).member.as_str().starts_with("pod-0-"));
+    harness.advance(3_000);
+    assert!(
+        harness
+            .expect_joined(ticket)
+            .member
+            .as_str()
+            .starts_with("pod-0-")
+    );
 }
 
-impl Bench {
+impl Harness {
     /// Issues a member id that is never used.
-    fn take_id(&mut self) {
+    fn issue_unused_id(&mut self) {
         let ticket = self.join_classic(Join {
-            id_first: true,
+            require_known_member_id: true,
             session_timeout_ms: 600_000,
             ..join("a")
         });
-        let given = self.hear(ticket);
+        let response = self.take_classic_response(ticket);
         assert!(
-            matches!(given, Some(Ok(classic::Answer::IdGiven(_)))),
-            "{given:?}"
+            matches!(response, Some(Ok(classic::Response::MemberIdRequired(_)))),
+            "{response:?}"
         );
     }
 }
 
 #[test]
-fn an_id_that_nobody_has_used_holds_up_no_other_group() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    bench.take_id();
-    bench.ask(GROUP, Request::Delete).unwrap();
-    assert_eq!(bench.coordinator.classic.bytes(), 0);
+fn an_unused_member_id_does_not_block_deletion_or_conversion() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    harness.issue_unused_id();
+    harness.request(GROUP, Request::Delete).unwrap();
+    assert_eq!(harness.coordinator.classic.bytes(), 0);
 
-    bench.take_id();
-    testing::Consumer::join(&mut bench, GROUP, testing::join("n", &["orders"]));
+    harness.issue_unused_id();
+    testing::Consumer::join(&mut harness, GROUP, testing::join("n", &["orders"]));
     for _ in 0..10 {
-        bench.pass(1_000);
+        harness.advance(1_000);
     }
-    assert_eq!(bench.describe_group().members, [], "the session expires");
+    assert_eq!(harness.describe_group().members, [], "the session expires");
 }
 
 #[test]
-fn what_does_not_fit_is_refused_with_its_bound() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let mut refused = |join: Join| {
-        let ticket = bench.join_classic(join);
-        bench.hear(ticket).unwrap().unwrap_err()
+fn a_join_over_a_limit_is_rejected_with_that_limit() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let mut rejected = |join: Join| {
+        let ticket = harness.join_classic(join);
+        harness.take_classic_response(ticket).unwrap().unwrap_err()
     };
     let long = Protocol {
         name: "range".to_owned(),
@@ -123,34 +138,34 @@ fn what_does_not_fit_is_refused_with_its_bound() {
             text,
         )
     }) {
-        let refusal = refused(join);
-        assert!(refusal.to_string().contains(text), "{refusal}");
-        assert_eq!(refusal.field(), Some("protocols"));
+        let rejection = rejected(join);
+        assert!(rejection.to_string().contains(text), "{rejection}");
+        assert_eq!(rejection.field(), Some("protocols"));
     }
     let short = Join {
         session_timeout_ms: 10,
         ..join("a")
     };
-    assert_eq!(refused(short).field(), Some("session_timeout_ms"));
+    assert_eq!(rejected(short).field(), Some("session_timeout_ms"));
 
     for _ in 0..MEMBERS_MAX {
-        bench.join_classic(join("a"));
+        harness.join_classic(join("a"));
     }
-    let ticket = bench.join_classic(join("a"));
-    let refusal = bench.hear(ticket).unwrap().unwrap_err();
+    let ticket = harness.join_classic(join("a"));
+    let rejection = harness.take_classic_response(ticket).unwrap().unwrap_err();
     assert!(
-        matches!(refusal, Refusal::TooManyMembers { .. }),
-        "{refusal}"
+        matches!(rejection, Rejection::TooManyMembers { .. }),
+        "{rejection}"
     );
 }
 
 #[test]
-fn members_that_wait_take_room_too() {
+fn waiting_members_count_against_the_memory_limit() {
     let config = GroupConfig {
         state_bytes_max: 1 << 20,
         ..GroupConfig::default()
     };
-    let mut bench = Bench::with_config(&[("orders", 2)], config);
+    let mut harness = Harness::with_config(&[("orders", 2)], config);
     let large = || Join {
         protocols: vec![Protocol {
             name: "range".to_owned(),
@@ -158,14 +173,14 @@ fn members_that_wait_take_room_too() {
         }],
         ..join("a")
     };
-    let tickets: Vec<_> = (0..5).map(|_| bench.join_classic(large())).collect();
-    let refused: Vec<_> = tickets
+    let tickets: Vec<_> = (0..5).map(|_| harness.join_classic(large())).collect();
+    let rejected: Vec<_> = tickets
         .into_iter()
-        .map(|ticket| bench.hear(ticket))
+        .map(|ticket| harness.take_classic_response(ticket))
         .collect();
-    assert!(refused[..4].iter().all(Option::is_none), "{refused:?}");
+    assert!(rejected[..4].iter().all(Option::is_none), "{rejected:?}");
     assert!(matches!(
-        refused[4],
-        Some(Err(Refusal::TooManyGroups { .. }))
+        rejected[4],
+        Some(Err(Rejection::TooManyGroups { .. }))
     ));
 }

@@ -3,80 +3,83 @@
 use super::*;
 
 #[test]
-fn who_does_not_join_again_in_time_is_left_behind() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let [leader, other] = bench.pair();
-    let new = bench.join_classic(join("c"));
+fn a_member_that_does_not_rejoin_in_time_is_removed() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let [leader, other] = harness.stable_pair();
+    let new = harness.join_classic(join("c"));
     // They send heartbeats but do not rejoin.
     for _ in 0..29 {
-        bench.pass(1_000);
-        assert!(bench.beat(&caller(&leader)).is_err());
-        assert!(bench.beat(&caller(&other)).is_err());
+        harness.advance(1_000);
+        assert!(harness.heartbeat(&caller(&leader)).is_err());
+        assert!(harness.heartbeat(&caller(&other)).is_err());
     }
-    assert_eq!(bench.hear(new), None);
-    bench.pass(1_000);
-    let joined = bench.joined(new);
+    assert_eq!(harness.take_classic_response(new), None);
+    harness.advance(1_000);
+    let joined = harness.expect_joined(new);
     assert_eq!((&joined.leader, joined.members.len()), (&joined.member, 1));
-    let gone = bench.beat(&caller(&leader)).unwrap_err();
-    assert_eq!(gone.reason(), Reason::UnknownMember);
+    let rejected = harness.heartbeat(&caller(&leader)).unwrap_err();
+    assert_eq!(rejected.reason(), Reason::UnknownMember);
 }
 
 #[test]
-fn who_falls_silent_is_replaced() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let [leader, other] = bench.pair();
+fn a_member_is_removed_when_its_session_expires() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let [leader, other] = harness.stable_pair();
     for _ in 0..9 {
-        bench.pass(1_000);
-        bench.beat(&caller(&other)).unwrap();
+        harness.advance(1_000);
+        harness.heartbeat(&caller(&other)).unwrap();
     }
-    bench.pass(1_000);
-    let refused = bench.beat(&caller(&other)).unwrap_err();
-    assert_eq!(refused.reason(), Reason::RebalanceInProgress);
-    let again = bench.join_classic(Join {
+    harness.advance(1_000);
+    let rejected = harness.heartbeat(&caller(&other)).unwrap_err();
+    assert_eq!(rejected.reason(), Reason::RebalanceInProgress);
+    let again = harness.join_classic(Join {
         member: Some(other.member.clone()),
         ..join("b")
     });
-    let joined = bench.joined(again);
+    let joined = harness.expect_joined(again);
     assert_eq!((joined.leader, joined.members.len()), (other.member, 1));
-    assert!(bench.beat(&caller(&leader)).is_err());
+    assert!(harness.heartbeat(&caller(&leader)).is_err());
 }
 
 #[test]
-fn a_leader_that_never_divides_is_removed() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let tickets = [join("a"), join("b")].map(|join| bench.join_classic(join));
-    bench.pass(3_000);
-    let [leader, other] = tickets.map(|ticket| bench.joined(ticket));
-    let waits = bench.sync(&other, &[]);
+fn a_leader_that_never_syncs_is_removed() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let tickets = [join("a"), join("b")].map(|join| harness.join_classic(join));
+    harness.advance(3_000);
+    let [leader, other] = tickets.map(|ticket| harness.expect_joined(ticket));
+    let pending_sync = harness.sync(&other, &[]);
     for _ in 0..30 {
-        assert_eq!(bench.hear(waits), None);
-        bench.beat(&caller(&leader)).unwrap();
-        bench.pass(1_000);
+        assert_eq!(harness.take_classic_response(pending_sync), None);
+        harness.heartbeat(&caller(&leader)).unwrap();
+        harness.advance(1_000);
     }
-    let refused = bench.hear(waits).unwrap().unwrap_err();
-    assert_eq!(refused.reason(), Reason::RebalanceInProgress);
-    assert_eq!(bench.describe_group().members.len(), 1);
+    let rejected = harness
+        .take_classic_response(pending_sync)
+        .unwrap()
+        .unwrap_err();
+    assert_eq!(rejected.reason(), Reason::RebalanceInProgress);
+    assert_eq!(harness.describe_group().members.len(), 1);
 }
 
 #[test]
-fn nobody_waits_for_a_member_whose_connection_has_gone() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let lost = bench.join_classic(join("a"));
-    bench.turn(vec![Input::GivenUp(lost)]);
-    let joins = bench.join_classic(join("b"));
-    bench.pass(3_000);
-    assert_eq!(bench.hear(lost), None);
-    assert_eq!(bench.joined(joins).members.len(), 1);
+fn a_disconnected_member_is_not_waited_for() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let lost = harness.join_classic(join("a"));
+    harness.run(vec![Input::Cancelled(lost)]);
+    let joins = harness.join_classic(join("b"));
+    harness.advance(3_000);
+    assert_eq!(harness.take_classic_response(lost), None);
+    assert_eq!(harness.expect_joined(joins).members.len(), 1);
 }
 
 #[test]
-fn an_abandoned_group_sends_everybody_away() {
-    let mut bench = Bench::new(&[("orders", 2)]);
-    let waits = bench.join_classic(join("a"));
-    let coordinator = std::mem::replace(&mut bench.coordinator, Bench::new(&[]).coordinator);
+fn abandoning_rejects_all_pending_joins() {
+    let mut harness = Harness::new(&[("orders", 2)]);
+    let pending_join = harness.join_classic(join("a"));
+    let coordinator = std::mem::replace(&mut harness.coordinator, Harness::new(&[]).coordinator);
     let outputs = coordinator.abandon();
     assert!(matches!(
         outputs[..],
-        [Output::Answer(ticket, Err(Refusal::NotCoordinator))] if ticket == waits
+        [Output::Response(ticket, Err(Rejection::NotCoordinator))] if ticket == pending_join
     ));
 }

@@ -4,14 +4,14 @@ use super::*;
 use crate::metadata::testing::{level_2, topic_defaults};
 
 #[test]
-fn topic_defaults_are_those_that_were_set_last() {
+fn the_latest_topic_defaults_apply() {
     let mut image = cluster(1);
     assert_eq!(image.topic_defaults(), None);
     let mut defaults = topic_defaults(3);
     let set = |defaults: &TopicDefaults| Command::SetTopicDefaults(defaults.clone());
     assert_eq!(image.apply(&set(&defaults)), Ok(Applied::TopicDefaultsSet));
     assert_eq!(image.topic_defaults(), Some(&defaults));
-    assert_eq!(image.apply(&set(&defaults)), Ok(Applied::Nothing));
+    assert_eq!(image.apply(&set(&defaults)), Ok(Applied::NoChange));
     defaults.config.retention_ms = Some(Retention::Unbounded);
     assert_eq!(image.apply(&set(&defaults)), Ok(Applied::TopicDefaultsSet));
     assert_eq!(image.topic_defaults(), Some(&defaults));
@@ -19,12 +19,12 @@ fn topic_defaults_are_those_that_were_set_last() {
 }
 
 #[test]
-fn defaults_out_of_bounds_or_of_a_higher_level_are_refused_with_the_reason() {
+fn defaults_out_of_bounds_or_of_a_higher_level_are_rejected_with_the_reason() {
     let check = |image: &Image, change: fn(&mut TopicDefaults), reason: &str, message: &str| {
         let mut defaults = topic_defaults(3);
         change(&mut defaults);
         let set = Command::SetTopicDefaults(defaults);
-        refused(image, set, reason, message);
+        assert_rejected(image, set, reason, message);
     };
     let image = cluster(1);
     let message = "partitions is \"0\"; give 1 to 10000";

@@ -1,6 +1,6 @@
 //! Disruption tokens, and the operator's other commands around a restart.
 
-use super::elections::{fence, in_sync, judge, restart, state, three, unfence};
+use super::elections::{fence, isr_change, propose_isr, restart, state, three_brokers, unfence};
 use super::*;
 use crate::limits::DISRUPTION_TOKEN_MS;
 use crate::metadata::EncodedCommand;
@@ -10,7 +10,7 @@ use crate::placement::Operation;
 
 /// Applies a command and checks that it and the image survive encoding.
 fn accept(image: &mut Image, command: Command) {
-    let encoded = EncodedCommand::of(&command, image).unwrap();
+    let encoded = EncodedCommand::encode(&command, image).unwrap();
     assert_eq!(encoded.decode().as_ref(), Ok(&command));
     image.apply(&command).unwrap();
     assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&*image));
@@ -21,15 +21,15 @@ fn take(broker: u32, time_ms: i64) -> Command {
     Command::TakeDisruptionToken { broker, time_ms }
 }
 
-fn must_stay(image: &Image, broker: u32, cause: &str) {
+fn assert_may_not_stop(image: &Image, broker: u32, cause: &str) {
     let message = format!("broker {broker} may not stop now: {cause}");
-    refused(image, take(broker, 1), "DISRUPTION_UNSAFE", &message);
+    assert_rejected(image, take(broker, 1), "DISRUPTION_UNSAFE", &message);
     assert!(!image.may_any_broker_stop());
 }
 
 #[test]
 fn the_next_broker_waits_until_the_restarted_one_is_in_sync() {
-    let mut image = three();
+    let mut image = three_brokers();
     assert!(image.may_any_broker_stop());
     accept(&mut image, take(1, 0));
     assert_eq!(
@@ -37,16 +37,16 @@ fn the_next_broker_waits_until_the_restarted_one_is_in_sync() {
         "led by 2 under 1, in sync [1, 2, 3], eligible []"
     );
     assert_eq!(image.displaced_leaders().count(), 0);
-    must_stay(&image, 2, "broker 1 is about to stop");
+    assert_may_not_stop(&image, 2, "broker 1 is about to stop");
     restart(&mut image, 1, LostWrites::None);
-    must_stay(&image, 2, "broker 1 is down");
+    assert_may_not_stop(&image, 2, "broker 1 is down");
     unfence(&mut image, 1);
     let too_few = "partition default/orders/0 would have too few in-sync replicas (minimum 2)";
-    must_stay(&image, 2, too_few);
+    assert_may_not_stop(&image, 2, too_few);
     accept(&mut image.clone(), take(1, 0));
 
-    let all = in_sync(&image, 2, &[peer(&image, 1), peer(&image, 3)]);
-    judge(&mut image, 2, all).unwrap();
+    let all = isr_change(&image, 2, &[peer(&image, 1), peer(&image, 3)]);
+    propose_isr(&mut image, 2, all).unwrap();
     assert!(image.may_any_broker_stop());
     for command in Operation::ElectPreferredLeaders
         .plan(&image)
@@ -63,23 +63,23 @@ fn the_next_broker_waits_until_the_restarted_one_is_in_sync() {
 }
 
 #[test]
-fn a_token_ends_by_return_expiry_or_fault_and_by_nothing_else() {
-    let mut held = three();
-    accept(&mut held, take(1, 0));
-    create_topic(&mut held, "unrelated", 2, 1);
-    let give_back = |broker| Command::ReturnDisruptionToken {
+fn a_token_ends_only_by_return_expiry_or_fault() {
+    let mut with_token = three_brokers();
+    accept(&mut with_token, take(1, 0));
+    create_topic(&mut with_token, "unrelated", 2, 1);
+    let return_token = |broker| Command::ReturnDisruptionToken {
         broker: BrokerId(broker),
     };
-    accept(&mut held, give_back(2));
-    must_stay(&held, 2, "broker 1 is about to stop");
+    accept(&mut with_token, return_token(2));
+    assert_may_not_stop(&with_token, 2, "broker 1 is about to stop");
 
-    accept(&mut held.clone(), take(2, DISRUPTION_TOKEN_MS));
-    let mut returned = held.clone();
-    accept(&mut returned, give_back(1));
+    accept(&mut with_token.clone(), take(2, DISRUPTION_TOKEN_MS));
+    let mut returned = with_token.clone();
+    accept(&mut returned, return_token(1));
     assert!(returned.may_any_broker_stop() && state(&returned).starts_with("led by 1"));
-    fence(&mut held, 3);
-    assert_eq!(held.disruption_token(), None);
-    must_stay(&held, 1, "broker 3 is down");
+    fence(&mut with_token, 3);
+    assert_eq!(with_token.disruption_token(), None);
+    assert_may_not_stop(&with_token, 1, "broker 3 is down");
 }
 
 #[test]
@@ -95,8 +95,8 @@ fn a_topic_that_needs_all_of_its_replicas_blocks_no_restart() {
 }
 
 #[test]
-fn a_rack_that_was_set_outlives_a_restart() {
-    let mut image = three();
+fn a_rack_set_by_command_survives_a_restart() {
+    let mut image = three_brokers();
     let (broker, rack) = (BrokerId(2), "zone-b".to_owned());
     accept(&mut image, Command::SetRack { broker, rack });
     restart(&mut image, 2, LostWrites::None);
@@ -104,7 +104,7 @@ fn a_rack_that_was_set_outlives_a_restart() {
 }
 
 #[test]
-fn a_scale_in_moves_each_replica_once_or_is_refused_whole() {
+fn a_scale_in_moves_each_replica_once_or_is_rejected_entirely() {
     let mut image = cluster(5);
     create_topic(&mut image, "orders", 1, 10);
     let scale_in = |from| Operation::ScaleIn((from..=5).map(BrokerId).collect()).plan(&image);
@@ -116,7 +116,7 @@ fn a_scale_in_moves_each_replica_once_or_is_refused_whole() {
     );
     assert!(matches!(
         scale_in(3),
-        Err(Refused::TooFewBrokersLeft { .. })
+        Err(Rejected::TooFewBrokersLeft { .. })
     ));
 }
 
@@ -138,6 +138,6 @@ fn the_second_of_two_lost_disks_has_the_last_copy() {
     }
     assert!(matches!(
         replace(2).plan(&image),
-        Err(Refused::LastCopy { .. })
+        Err(Rejected::LastCopy { .. })
     ));
 }

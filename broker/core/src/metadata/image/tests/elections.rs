@@ -5,9 +5,9 @@ use headwater_record::Offset;
 use super::*;
 use crate::ids::Peer;
 use crate::metadata::command::LostWrites;
-use crate::metadata::in_sync::{ChangeInSync, InSyncChange, InSyncRefused, JudgedInSync};
-use crate::metadata::log_ends::TellLogEnds;
-use crate::metadata::parts::LogEnd;
+use crate::metadata::entities::LogEnd;
+use crate::metadata::in_sync::{ChangeInSync, InSyncChange, InSyncRejected, InSyncResults};
+use crate::metadata::log_ends::ReportLogEnds;
 use crate::metadata::testing::peer;
 use crate::metadata::topic_config::Durability;
 
@@ -17,7 +17,7 @@ pub(super) const KEY: headwater_log::PartitionKey = headwater_log::PartitionKey 
 };
 
 /// Three live brokers, and a single-partition topic on all of them.
-pub(super) fn three() -> Image {
+pub(super) fn three_brokers() -> Image {
     let mut image = cluster(3);
     create_topic(&mut image, "orders", 1, 1);
     assert_eq!(
@@ -62,14 +62,14 @@ pub(super) fn restart(image: &mut Image, broker: u32, lost_writes: LostWrites) {
     let Applied::BrokerRegistered(registered) = image.apply(&register.into()).unwrap() else {
         panic!("it is a registration");
     };
-    assert!(!registered.rolled_back && registered.led.is_empty());
+    assert!(!registered.rolled_back && registered.led_partitions.is_empty());
 }
 
-pub(super) fn in_sync(image: &Image, leader: u32, members: &[Peer]) -> InSyncChange {
+pub(super) fn isr_change(image: &Image, leader: u32, members: &[Peer]) -> InSyncChange {
     let partition = image.partition(KEY).unwrap();
     assert_eq!(partition.leader, Some(BrokerId(leader)));
     InSyncChange {
-        resigns_for: None,
+        resign_in_favor_of: None,
         partition: KEY,
         leader_epoch: partition.leader_epoch,
         partition_epoch: partition.epoch,
@@ -77,21 +77,21 @@ pub(super) fn in_sync(image: &Image, leader: u32, members: &[Peer]) -> InSyncCha
     }
 }
 
-pub(super) fn judge(
+pub(super) fn propose_isr(
     image: &mut Image,
     leader: u32,
     change: InSyncChange,
-) -> Result<(), InSyncRefused> {
+) -> Result<(), InSyncRejected> {
     let command = Command::ChangeInSync(ChangeInSync {
         broker: BrokerId(leader),
         changes: vec![change],
     });
     let before = image.clone();
     match image.apply(&command).unwrap() {
-        Applied::InSync(JudgedInSync { refused, .. }) => match refused.first() {
-            Some((_, why)) => {
+        Applied::InSync(InSyncResults { rejected, .. }) => match rejected.first() {
+            Some((_, reason)) => {
                 assert_eq!(image, &before);
-                Err(*why)
+                Err(*reason)
             }
             None => Ok(()),
         },
@@ -100,8 +100,8 @@ pub(super) fn judge(
 }
 
 #[test]
-fn the_next_replica_in_sync_leads_where_the_leader_is_fenced() {
-    let mut image = three();
+fn the_next_in_sync_replica_replaces_a_fenced_leader() {
+    let mut image = three_brokers();
     fence(&mut image, 1);
     assert_eq!(
         state(&image),
@@ -114,12 +114,12 @@ fn the_next_replica_in_sync_leads_where_the_leader_is_fenced() {
         "led by 2 under 1, in sync [2, 3], eligible []"
     );
     let again = Command::UnfenceBroker(peer(&image, 1));
-    assert_eq!(image.apply(&again), Ok(Applied::Nothing));
+    assert_eq!(image.apply(&again), Ok(Applied::NoChange));
 }
 
 #[test]
 fn the_last_in_sync_replica_stays_and_leads_when_it_is_back() {
-    let mut image = three();
+    let mut image = three_brokers();
     for broker in [1, 2, 3] {
         fence(&mut image, broker);
     }
@@ -140,8 +140,8 @@ fn the_last_in_sync_replica_stays_and_leads_when_it_is_back() {
 }
 
 #[test]
-fn a_broker_that_starts_again_is_fenced_and_leads_nothing() {
-    let mut image = three();
+fn a_restarted_broker_is_fenced_and_leads_nothing() {
+    let mut image = three_brokers();
     restart(&mut image, 1, LostWrites::None);
     assert_eq!(
         state(&image),
@@ -151,11 +151,11 @@ fn a_broker_that_starts_again_is_fenced_and_leads_nothing() {
 }
 
 #[test]
-fn a_broker_that_is_alone_is_never_fenced() {
+fn the_only_broker_is_never_fenced() {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, 1);
     let fence = Command::FenceBroker(peer(&image, 1));
-    assert_eq!(image.apply(&fence), Ok(Applied::Nothing));
+    assert_eq!(image.apply(&fence), Ok(Applied::NoChange));
     let mut lossy = registration(1, &[1, 2]);
     lossy.lost_writes = LostWrites::Any;
     image.apply(&lossy.into()).unwrap();
@@ -163,7 +163,7 @@ fn a_broker_that_is_alone_is_never_fenced() {
 }
 
 #[test]
-fn a_disk_that_may_have_lost_records_counts_no_more_where_others_have_them() {
+fn a_replica_that_may_have_lost_records_is_no_longer_eligible() {
     let replicated = |image: &mut Image| {
         let durability = Some(Durability::Replicated);
         let change = update(image, "orders", |update| {
@@ -171,7 +171,7 @@ fn a_disk_that_may_have_lost_records_counts_no_more_where_others_have_them() {
         });
         image.apply(&change).unwrap();
     };
-    let mut image = three();
+    let mut image = three_brokers();
     fence(&mut image, 3);
     fence(&mut image, 1);
     assert_eq!(state(&image), "led by 2 under 1, in sync [2], eligible [1]");
@@ -201,21 +201,21 @@ fn a_disk_that_may_have_lost_records_counts_no_more_where_others_have_them() {
 }
 
 /// Reports a broker's log end.
-fn tell(image: &mut Image, broker: u32, leader_epoch: u32, offset: u64) -> Applied {
+fn report_log_end(image: &mut Image, broker: u32, leader_epoch: u32, offset: u64) -> Applied {
     let end = LogEnd {
         leader_epoch: Some(LeaderEpoch(leader_epoch)),
         offset: Offset::new(offset),
     };
-    let told = Command::TellLogEnds(TellLogEnds {
+    let report = Command::ReportLogEnds(ReportLogEnds {
         broker: peer(image, broker),
         ends: vec![(KEY, end)],
     });
-    image.apply(&told).unwrap()
+    image.apply(&report).unwrap()
 }
 
 /// All three brokers lose power and restart. The third has not opened its partitions yet.
-fn after_a_power_cut(durability: Durability, lost_writes: LostWrites) -> Image {
-    let mut image = three();
+fn after_a_power_loss(durability: Durability, lost_writes: LostWrites) -> Image {
+    let mut image = three_brokers();
     let change = update(&image, "orders", |update| {
         update.config.durability = Some(durability);
     });
@@ -229,44 +229,47 @@ fn after_a_power_cut(durability: Durability, lost_writes: LostWrites) -> Image {
 }
 
 #[test]
-fn after_a_power_cut_the_log_that_reaches_furthest_leads_once_all_have_told() {
-    let mut image = after_a_power_cut(Durability::Replicated, LostWrites::Unsynced);
-    let nobody = "led by nobody under 3, in sync [], eligible []";
-    assert_eq!(state(&image), nobody);
+fn after_a_power_loss_the_longest_log_leads_once_all_have_reported() {
+    let mut image = after_a_power_loss(Durability::Replicated, LostWrites::Unsynced);
+    let leaderless = "led by nobody under 3, in sync [], eligible []";
+    assert_eq!(state(&image), leaderless);
     let awaited = |image: &Image, broker| image.awaited_log_ends(BrokerId(broker)).count();
     assert_eq!(awaited(&image, 1), 1);
-    assert_eq!(tell(&mut image, 1, 0, 70), Applied::LogEndsKnown);
+    assert_eq!(
+        report_log_end(&mut image, 1, 0, 70),
+        Applied::LogEndsReported
+    );
     assert_eq!((awaited(&image, 1), awaited(&image, 3)), (0, 1));
     assert_eq!(
-        tell(&mut image, 1, 0, 99),
-        Applied::Nothing,
+        report_log_end(&mut image, 1, 0, 99),
+        Applied::NoChange,
         "already reported"
     );
-    tell(&mut image, 2, 0, 80);
-    assert_eq!(state(&image), nobody, "the third may have more");
+    report_log_end(&mut image, 2, 0, 80);
+    assert_eq!(state(&image), leaderless, "the third may have more");
 
     let mut other = image.clone();
-    tell(&mut other, 3, 0, 60);
+    report_log_end(&mut other, 3, 0, 60);
     assert_eq!(state(&other), "led by 2 under 4, in sync [2], eligible []");
     assert_eq!(other.partition(KEY).unwrap().loss_epoch, LeaderEpoch(4));
 
-    tell(&mut image, 3, 1, 75);
+    report_log_end(&mut image, 3, 1, 75);
     assert_eq!(
         state(&image),
-        nobody,
+        leaderless,
         "the later epoch wins, and 3 is fenced"
     );
     unfence(&mut image, 3);
     assert_eq!(state(&image), "led by 3 under 4, in sync [3], eligible []");
     let second = peer(&image, 2);
-    let change = in_sync(&image, 3, &[second]);
-    assert_eq!(judge(&mut image, 3, change), Ok(()));
+    let change = isr_change(&image, 3, &[second]);
+    assert_eq!(propose_isr(&mut image, 3, change), Ok(()));
     assert!(image.partition(KEY).unwrap().last_known.is_empty());
 }
 
 #[test]
-fn who_was_not_in_sync_leads_if_it_has_kept_what_all_others_have_lost() {
-    let mut image = three();
+fn an_out_of_sync_replica_leads_if_it_kept_what_all_others_lost() {
+    let mut image = three_brokers();
     let change = update(&image, "orders", |update| {
         update.config.durability = Some(Durability::Replicated);
     });
@@ -275,60 +278,60 @@ fn who_was_not_in_sync_leads_if_it_has_kept_what_all_others_have_lost() {
     for broker in [1, 2] {
         restart(&mut image, broker, LostWrites::Unsynced);
     }
-    tell(&mut image, 1, 0, 60);
+    report_log_end(&mut image, 1, 0, 60);
     let mut other = image.clone();
-    tell(&mut other, 2, 0, 50);
+    report_log_end(&mut other, 2, 0, 50);
     unfence(&mut other, 1);
     assert_eq!(state(&other), "led by 1 under 3, in sync [1], eligible []");
 
     unfence(&mut image, 3);
-    tell(&mut image, 2, 0, 50);
+    report_log_end(&mut image, 2, 0, 50);
     unfence(&mut image, 1);
     assert_eq!(
         state(&image),
         "led by nobody under 2, in sync [], eligible []"
     );
-    tell(&mut image, 3, 0, 70);
+    report_log_end(&mut image, 3, 0, 70);
     assert_eq!(state(&image), "led by 3 under 3, in sync [3], eligible []");
 }
 
 #[test]
-fn who_starts_again_has_to_tell_again() {
-    let mut image = after_a_power_cut(Durability::Replicated, LostWrites::Unsynced);
-    tell(&mut image, 1, 0, 70);
-    tell(&mut image, 2, 0, 80);
+fn a_restarted_broker_must_report_its_log_end_again() {
+    let mut image = after_a_power_loss(Durability::Replicated, LostWrites::Unsynced);
+    report_log_end(&mut image, 1, 0, 70);
+    report_log_end(&mut image, 2, 0, 80);
     restart(&mut image, 2, LostWrites::Unsynced);
-    tell(&mut image, 3, 0, 60);
+    report_log_end(&mut image, 3, 0, 60);
     assert_eq!(
         state(&image),
         "led by nobody under 3, in sync [], eligible []"
     );
-    tell(&mut image, 2, 0, 65);
+    report_log_end(&mut image, 2, 0, 65);
     assert_eq!(state(&image), "led by 1 under 4, in sync [1], eligible []");
 }
 
 #[test]
-fn a_leader_that_runs_makes_up_for_what_others_have_lost() {
-    let mut image = three();
+fn a_running_leader_clears_the_last_known_replicas() {
+    let mut image = three_brokers();
     restart(&mut image, 3, LostWrites::Any);
     let known = |image: &Image| image.partition(KEY).unwrap().last_known.len();
     assert_eq!(known(&image), 1);
     let leader = peer(&image, 1);
-    let runs = Command::ConfirmIncarnation(ConfirmIncarnation {
+    let confirm = Command::ConfirmIncarnation(ConfirmIncarnation {
         broker: leader.broker,
         epoch: leader.epoch,
         incarnation: incarnation(9),
     });
-    image.apply(&runs).unwrap();
+    image.apply(&confirm).unwrap();
     assert_eq!(known(&image), 0);
 }
 
 #[test]
-fn where_disks_have_lost_what_was_synced_nobody_leads_by_himself() {
-    let mut image = after_a_power_cut(Durability::Fsync, LostWrites::Any);
+fn no_leader_is_elected_automatically_after_synced_writes_were_lost() {
+    let mut image = after_a_power_loss(Durability::Fsync, LostWrites::Any);
     unfence(&mut image, 3);
     for broker in [1, 2, 3] {
-        tell(&mut image, broker, 0, 70);
+        report_log_end(&mut image, broker, 0, 70);
     }
     assert_eq!(
         state(&image),
@@ -337,20 +340,20 @@ fn where_disks_have_lost_what_was_synced_nobody_leads_by_himself() {
 }
 
 #[test]
-fn a_leader_takes_live_replicas_in_and_leaves_others_out() {
-    let mut image = three();
+fn a_leader_expands_and_shrinks_the_isr() {
+    let mut image = three_brokers();
     let (second, third) = (peer(&image, 2), peer(&image, 3));
-    let change = in_sync(&image, 1, &[second]);
-    assert_eq!(judge(&mut image, 1, change), Ok(()));
+    let change = isr_change(&image, 1, &[second]);
+    assert_eq!(propose_isr(&mut image, 1, change), Ok(()));
     assert_eq!(
         state(&image),
         "led by 1 under 0, in sync [1, 2], eligible []"
     );
-    let change = in_sync(&image, 1, &[]);
-    assert_eq!(judge(&mut image, 1, change), Ok(()));
+    let change = isr_change(&image, 1, &[]);
+    assert_eq!(propose_isr(&mut image, 1, change), Ok(()));
     assert_eq!(state(&image), "led by 1 under 0, in sync [1], eligible [2]");
-    let change = in_sync(&image, 1, &[third]);
-    assert_eq!(judge(&mut image, 1, change), Ok(()));
+    let change = isr_change(&image, 1, &[third]);
+    assert_eq!(propose_isr(&mut image, 1, change), Ok(()));
     assert_eq!(
         state(&image),
         "led by 1 under 0, in sync [1, 3], eligible []"
@@ -359,37 +362,37 @@ fn a_leader_takes_live_replicas_in_and_leaves_others_out() {
 }
 
 #[test]
-fn a_change_of_an_in_sync_set_that_comes_late_or_names_others_is_refused() {
+fn a_stale_or_invalid_isr_change_is_rejected() {
     let mut image = cluster(4);
     create_topic(&mut image, "orders", 1, 1);
     let second = peer(&image, 2);
-    let good = in_sync(&image, 1, &[second]);
-    let mut check = |change: &dyn Fn(&mut InSyncChange), leader, refused| {
+    let good = isr_change(&image, 1, &[second]);
+    let mut check = |change: &dyn Fn(&mut InSyncChange), leader, rejected| {
         let mut changed = good.clone();
         change(&mut changed);
-        assert_eq!(judge(&mut image, leader, changed), Err(refused));
+        assert_eq!(propose_isr(&mut image, leader, changed), Err(rejected));
     };
     check(
         &|change| change.partition.index = 1,
         1,
-        InSyncRefused::TopicGone,
+        InSyncRejected::TopicDeleted,
     );
-    check(&|_| {}, 2, InSyncRefused::NotLeader);
+    check(&|_| {}, 2, InSyncRejected::NotLeader);
     let current = LeaderEpoch(0);
-    let stale = InSyncRefused::StaleLeaderEpoch { current };
+    let stale = InSyncRejected::StaleLeaderEpoch { current };
     check(&|change| change.leader_epoch.0 += 1, 1, stale);
-    let stale = InSyncRefused::StalePartitionEpoch { current: 0 };
+    let stale = InSyncRejected::StalePartitionEpoch { current: 0 };
     check(&|change| change.partition_epoch += 1, 1, stale);
     let broker = BrokerId(4);
-    let absent = InSyncRefused::NotReplica { broker };
+    let absent = InSyncRejected::NotReplica { broker };
     check(&|change| change.in_sync[0].broker = broker, 1, absent);
     let broker = BrokerId(2);
-    let restarted = InSyncRefused::NotLive { broker };
+    let restarted = InSyncRejected::NotLive { broker };
     check(&|change| change.in_sync[0].epoch.0 += 1, 1, restarted);
 
     fence(&mut image, 2);
-    let change = in_sync(&image, 1, &[second]);
-    assert_eq!(judge(&mut image, 1, change), Err(restarted));
+    let change = isr_change(&image, 1, &[second]);
+    assert_eq!(propose_isr(&mut image, 1, change), Err(restarted));
 }
 
 #[test]
@@ -404,6 +407,9 @@ fn new_partitions_are_led_by_live_brokers() {
     let mut single = create("single", 2, 4);
     single.replication_factor = Some(1);
     image.apply(&Command::CreateTopic(single)).unwrap();
-    let holds = |broker| image.broker(BrokerId(broker)).unwrap().replicas;
-    assert_eq!((holds(1), holds(2), holds(3)), (1, 3, 3));
+    let replica_count = |broker| image.broker(BrokerId(broker)).unwrap().replicas;
+    assert_eq!(
+        (replica_count(1), replica_count(2), replica_count(3)),
+        (1, 3, 3)
+    );
 }

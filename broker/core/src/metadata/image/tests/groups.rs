@@ -27,7 +27,7 @@ fn with_groups(brokers: u32) -> Image {
 }
 
 #[test]
-fn the_groups_topic_is_found_by_its_id_alone() {
+fn the_groups_topic_is_found_only_by_id() {
     let mut image = with_groups(1);
     assert_eq!(cluster(1).groups_topic(), None);
     assert_eq!(image.groups_topic(), Some(topic_id(ID)));
@@ -46,13 +46,13 @@ fn the_groups_topic_is_found_by_its_id_alone() {
     assert!(image.nearest_topics(&topic.name).is_empty());
 
     let another = create_groups_topic(ID + 1);
-    assert_eq!(image.apply(&another), Ok(Applied::Nothing));
+    assert_eq!(image.apply(&another), Ok(Applied::NoChange));
     assert_eq!(image.groups_topic(), Some(topic_id(ID)));
     assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&image));
 }
 
 #[test]
-fn it_has_as_many_replicas_as_there_are_brokers_up_to_three() {
+fn the_groups_topic_has_one_replica_per_broker_up_to_three() {
     for (brokers, replicas, in_sync) in [(1, 1, 1), (2, 2, 1), (3, 3, 2), (5, 3, 2)] {
         let image = with_groups(brokers);
         let topic = image.topic_by_id(topic_id(ID)).unwrap();
@@ -65,14 +65,14 @@ fn it_has_as_many_replicas_as_there_are_brokers_up_to_three() {
         );
         assert_eq!(topic.min_in_sync(), in_sync);
         assert_eq!(topic.config.validate(replicas as u32), Ok(()));
-        let held: usize = image.brokers().map(|broker| broker.replicas).sum();
-        let of_orders = replicas;
-        assert_eq!(held, 16 * replicas + of_orders);
+        let replica_total: usize = image.brokers().map(|broker| broker.replicas).sum();
+        let orders_replicas = replicas;
+        assert_eq!(replica_total, 16 * replicas + orders_replicas);
     }
 }
 
 #[test]
-fn it_grows_with_the_cluster_up_to_three_replicas() {
+fn the_groups_topic_grows_with_the_cluster_up_to_three_replicas() {
     let mut image = with_groups(1);
     for (broker, replicas) in [(2, 2), (3, 3), (4, 3)] {
         image.apply(&register(broker, &[broker])).unwrap();
@@ -89,7 +89,7 @@ fn it_grows_with_the_cluster_up_to_three_replicas() {
 }
 
 #[test]
-fn none_of_its_settings_follows_the_defaults() {
+fn no_setting_of_the_groups_topic_follows_the_defaults() {
     let image = with_groups(1);
     let defaults = |number: u64| EffectiveConfig {
         retention_ms: Retention::Bounded(number),
@@ -109,9 +109,9 @@ fn none_of_its_settings_follows_the_defaults() {
             _ => CleanupPolicy::Compact,
         },
     };
-    let own = &image.topic_by_id(topic_id(ID)).unwrap().config;
-    let effective = own.effective(&defaults(1));
-    assert_eq!(effective, own.effective(&defaults(2)));
+    let config = &image.topic_by_id(topic_id(ID)).unwrap().config;
+    let effective = config.effective(&defaults(1));
+    assert_eq!(effective, config.effective(&defaults(2)));
     assert_eq!(effective.durability, Durability::Fsync);
     assert_eq!(effective.segment_bytes, 16 << 20);
     assert_eq!(effective.retention_ms, Retention::Unbounded);
@@ -120,7 +120,7 @@ fn none_of_its_settings_follows_the_defaults() {
 }
 
 #[test]
-fn nobody_changes_or_deletes_it() {
+fn the_groups_topic_cannot_be_changed_or_deleted() {
     let image = with_groups(1);
     let id = topic_id(ID);
     let change = Command::UpdateTopic(UpdateTopic {
@@ -134,29 +134,29 @@ fn nobody_changes_or_deletes_it() {
     let delete = Command::DeleteTopic(DeleteTopic { id, tiered: false });
     let message = format!("there is no topic with id {id}; it may just have been deleted");
     for command in [change, delete] {
-        refused(&image, command, "TOPIC_NOT_FOUND", &message);
+        assert_rejected(&image, command, "TOPIC_NOT_FOUND", &message);
     }
     let message = format!("topic id {id} is in use; generate another");
-    let namesake = Command::CreateTopic(create("new", ID, 1));
-    refused(&image, namesake, "TOPIC_ID_USED", &message);
+    let same_id = Command::CreateTopic(create("new", ID, 1));
+    assert_rejected(&image, same_id, "TOPIC_ID_USED", &message);
     let message = format!("topic id {} is in use; generate another", topic_id(1));
     let mut without = cluster(1);
     create_topic(&mut without, "orders", 1, 1);
-    refused(&without, create_groups_topic(1), "TOPIC_ID_USED", &message);
+    assert_rejected(&without, create_groups_topic(1), "TOPIC_ID_USED", &message);
 }
 
 #[test]
-fn a_registration_raises_its_leader_epochs_as_those_of_other_topics() {
+fn a_registration_raises_the_groups_topics_leader_epochs() {
     let mut image = with_groups(1);
     let applied = image.apply(&register(1, &[1, 9])).unwrap();
     let Applied::BrokerRegistered(registered) = applied else {
         panic!("it is a registration");
     };
-    let of_groups = registered
-        .led
+    let groups_partitions = registered
+        .led_partitions
         .iter()
         .filter(|(key, _)| key.topic == topic_id(ID).0);
-    assert_eq!(of_groups.count(), 16);
+    assert_eq!(groups_partitions.count(), 16);
     let raised = image.topic_by_id(topic_id(ID)).unwrap().partitions.iter();
     let raised = raised.filter(|partition| partition.leader_epoch == LeaderEpoch(1));
     assert_eq!(raised.count(), 16);
@@ -167,7 +167,7 @@ fn a_cluster_without_brokers_or_of_a_lower_level_has_no_groups_topic() {
     let mut image = Image::default();
     image.apply(&form()).unwrap();
     let message = "replication_factor is 1, there are 0 brokers; ask for fewer or add brokers";
-    refused(
+    assert_rejected(
         &image,
         create_groups_topic(ID),
         "NOT_ENOUGH_BROKERS",
@@ -176,5 +176,5 @@ fn a_cluster_without_brokers_or_of_a_lower_level_has_no_groups_topic() {
     let message = "this needs feature level 3, the cluster is at 2; upgrade every broker, then \
                    raise the level";
     let create = create_groups_topic(ID);
-    refused(&level_2(), create, "FEATURE_LEVEL_TOO_LOW", message);
+    assert_rejected(&level_2(), create, "FEATURE_LEVEL_TOO_LOW", message);
 }

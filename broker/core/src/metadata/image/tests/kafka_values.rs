@@ -4,7 +4,7 @@ use super::*;
 use crate::limits::{KAFKA_LONG_VALUES_BYTES_MAX, NAME_BYTES_MAX};
 use crate::metadata::testing::level_2;
 
-fn with(topic: &str, number: u128, key: &str, value: &str) -> CreateTopic {
+fn create_with_setting(topic: &str, number: u128, key: &str, value: &str) -> CreateTopic {
     let mut create = create(topic, number, 1);
     create.config.set_kafka(key, value).unwrap();
     create
@@ -14,7 +14,7 @@ fn with(topic: &str, number: u128, key: &str, value: &str) -> CreateTopic {
 fn kafka_values_and_long_names_need_their_feature_level() {
     let image = level_2();
     assert!(!image.supports(KAFKA_LEVEL));
-    let hinted = with("t", 9, "compression.type", "lz4");
+    let hinted = create_with_setting("t", 9, "compression.type", "lz4");
     let long = create(&"n".repeat(NAME_BYTES_MAX), 9, 1);
     assert!(!image.can_store(&long.name));
     let with_factor = update(&image, "payments", |update| {
@@ -28,14 +28,14 @@ fn kafka_values_and_long_names_need_their_feature_level() {
         Command::CreateTopic(long),
         with_factor,
     ] {
-        refused(&image, command, "FEATURE_LEVEL_TOO_LOW", message);
+        assert_rejected(&image, command, "FEATURE_LEVEL_TOO_LOW", message);
     }
 }
 
 #[test]
 fn a_minimum_isr_from_a_kafka_client_follows_the_replication_factor() {
     let mut image = cluster(3);
-    let mut create = with("t", 1, "min.insync.replicas", "2");
+    let mut create = create_with_setting("t", 1, "min.insync.replicas", "2");
     create.replication_factor = Some(1);
     image.apply(&Command::CreateTopic(create)).unwrap();
     for (factor, expected) in [(1, 1), (3, 2), (1, 1)] {
@@ -52,14 +52,19 @@ fn long_values_are_bounded_over_all_topics() {
     let list = "0:1,".repeat(8_000);
     let create = |number: usize| {
         let key = "leader.replication.throttled.replicas";
-        Command::CreateTopic(with(&format!("t{number}"), number as u128, key, &list))
+        Command::CreateTopic(create_with_setting(
+            &format!("t{number}"),
+            number as u128,
+            key,
+            &list,
+        ))
     };
     let count = KAFKA_LONG_VALUES_BYTES_MAX / list.len();
     for number in 0..count {
         image.apply(&create(number)).unwrap();
     }
     let error = image.apply(&create(count)).unwrap_err();
-    assert!(matches!(error, Refused::LimitExceeded { .. }), "{error}");
+    assert!(matches!(error, Rejected::LimitExceeded { .. }), "{error}");
     let grow = update(&image, "t0", |update| update.partitions = Some(2));
     image.apply(&grow).unwrap();
 }

@@ -6,7 +6,7 @@ use crate::metadata::in_sync::{ChangeInSync, InSyncChange};
 use crate::metadata::testing::peer;
 
 /// Changes the replication factor of `orders`.
-fn replicate(image: &mut Image, replication_factor: u32) {
+fn set_replication_factor(image: &mut Image, replication_factor: u32) {
     let replication_factor = Some(replication_factor);
     let change = update(image, "orders", |update| {
         update.replication_factor = replication_factor
@@ -28,10 +28,10 @@ fn replicas(image: &Image) -> Vec<Vec<u32>> {
 }
 
 /// The leader, broker 1, sets a partition's ISR to itself and these members.
-fn take_in(image: &mut Image, index: u32, members: &[u32]) {
+fn set_isr(image: &mut Image, index: u32, members: &[u32]) {
     let partition = &partitions(image)[index as usize];
     let change = InSyncChange {
-        resigns_for: None,
+        resign_in_favor_of: None,
         partition: topic_id(1).partition(crate::ids::PartitionIdx(index)),
         leader_epoch: partition.leader_epoch,
         partition_epoch: partition.epoch,
@@ -39,10 +39,10 @@ fn take_in(image: &mut Image, index: u32, members: &[u32]) {
     };
     let (broker, changes) = (BrokerId(1), vec![change]);
     let change = Command::ChangeInSync(ChangeInSync { broker, changes });
-    let Applied::InSync(judged) = image.apply(&change).unwrap() else {
+    let Applied::InSync(results) = image.apply(&change).unwrap() else {
         panic!("expected ISR results");
     };
-    assert_eq!(judged.refused, []);
+    assert_eq!(results.rejected, []);
 }
 
 /// A topic created on a single broker, after two more brokers have joined.
@@ -79,59 +79,59 @@ fn partitions_are_spread_over_the_brokers() {
 }
 
 #[test]
-fn more_replicas_go_to_the_brokers_with_the_fewest_and_are_not_in_sync_at_first() {
+fn new_replicas_go_to_the_least_loaded_brokers_and_start_out_of_sync() {
     let mut image = grown_cluster(3);
-    replicate(&mut image, 2);
+    set_replication_factor(&mut image, 2);
     assert_eq!(replicas(&image), [[1, 2], [1, 3], [1, 2]]);
     for partition in partitions(&image) {
         assert_eq!(partition.leader, Some(BrokerId(1)));
         assert_eq!(partition.isr, [BrokerId(1)]);
         assert_eq!(partition.epoch, 1);
     }
-    let held: Vec<_> = image.brokers().map(|broker| broker.replicas).collect();
-    assert_eq!(held, [3, 2, 1]);
-    replicate(&mut image, 3);
+    let replica_counts: Vec<_> = image.brokers().map(|broker| broker.replicas).collect();
+    assert_eq!(replica_counts, [3, 2, 1]);
+    set_replication_factor(&mut image, 3);
     assert_eq!(replicas(&image), [[1, 2, 3], [1, 3, 2], [1, 2, 3]]);
 }
 
 #[test]
 fn one_replica_in_sync_suffices_until_every_partition_of_a_growing_topic_has_two() {
     let mut image = grown_cluster(2);
-    replicate(&mut image, 3);
+    set_replication_factor(&mut image, 3);
     let min_in_sync = |image: &Image| image.topic(&name("orders")).unwrap().min_in_sync();
-    take_in(&mut image, 0, &[2, 3]);
+    set_isr(&mut image, 0, &[2, 3]);
     assert_eq!(min_in_sync(&image), 1);
-    take_in(&mut image, 1, &[2]);
+    set_isr(&mut image, 1, &[2]);
     assert_eq!(min_in_sync(&image), 2);
-    take_in(&mut image, 1, &[]);
+    set_isr(&mut image, 1, &[]);
     assert_eq!(min_in_sync(&image), 2);
     assert_eq!(partitions(&image)[1].eligible, [BrokerId(2)]);
-    replicate(&mut image, 2);
+    set_replication_factor(&mut image, 2);
     assert_eq!(min_in_sync(&image), 1);
     assert_eq!(partitions(&image)[1].eligible, []);
 }
 
 #[test]
-fn fewer_replicas_leave_out_who_is_not_in_sync_and_never_the_leader() {
+fn shrinking_removes_out_of_sync_replicas_first_and_never_the_leader() {
     let mut image = grown_cluster(2);
-    replicate(&mut image, 3);
-    take_in(&mut image, 0, &[3]);
-    take_in(&mut image, 1, &[2, 3]);
-    replicate(&mut image, 2);
+    set_replication_factor(&mut image, 3);
+    set_isr(&mut image, 0, &[3]);
+    set_isr(&mut image, 1, &[2, 3]);
+    set_replication_factor(&mut image, 2);
     assert_eq!(replicas(&image), [[1, 3], [1, 2]]);
-    replicate(&mut image, 1);
+    set_replication_factor(&mut image, 1);
     assert_eq!(replicas(&image), [[1], [1]]);
     assert_eq!(partitions(&image)[1].isr, [BrokerId(1)]);
-    let held: Vec<_> = image.brokers().map(|broker| broker.replicas).collect();
-    assert_eq!(held, [2, 0, 0]);
+    let replica_counts: Vec<_> = image.brokers().map(|broker| broker.replicas).collect();
+    assert_eq!(replica_counts, [2, 0, 0]);
 }
 
 #[test]
-fn more_replicas_than_brokers_are_refused() {
+fn more_replicas_than_brokers_are_rejected() {
     let image = grown_cluster(1);
     let change = update(&image, "orders", |update| {
         update.replication_factor = Some(4)
     });
     let message = "replication_factor is 4, there are 3 brokers; ask for fewer or add brokers";
-    refused(&image, change, "NOT_ENOUGH_BROKERS", message);
+    assert_rejected(&image, change, "NOT_ENOUGH_BROKERS", message);
 }

@@ -9,7 +9,7 @@ use crate::metadata::testing::{allocate, init_producer};
 /// The wall-clock time in these tests.
 const NOW_MS: i64 = 1_700_000_000_000;
 
-fn named(id: i64, epoch: i16, last_used_ms: i64) -> Result<Applied, Refused> {
+fn named(id: i64, epoch: i16, last_used_ms: i64) -> Result<Applied, Rejected> {
     Ok(Applied::NamedProducer(NamedProducer {
         id: ProducerId(id),
         epoch,
@@ -18,7 +18,7 @@ fn named(id: i64, epoch: i16, last_used_ms: i64) -> Result<Applied, Refused> {
 }
 
 #[test]
-fn producer_ids_are_nobody_elses() {
+fn producer_ids_are_unique() {
     let mut image = cluster(1);
     let block = |range: Range<i64>| {
         Ok(Applied::ProducerIds(
@@ -29,7 +29,7 @@ fn producer_ids_are_nobody_elses() {
     assert_eq!(image.apply(&allocate(1)), block(1_001..1_002));
     for count in [0, PRODUCER_ID_BLOCK_MAX + 1] {
         let message = format!("count is \"{count}\"; give 1 to 1000000");
-        refused(&image, allocate(count), "INVALID_FIELD", &message);
+        assert_rejected(&image, allocate(count), "INVALID_FIELD", &message);
     }
     assert_eq!(image.apply(&init_producer("p", 1)), named(1_002, 0, 1));
     assert_eq!(image.apply(&allocate(1)), block(1_003..1_004));
@@ -41,7 +41,7 @@ fn producer_ids_are_nobody_elses() {
 }
 
 #[test]
-fn a_name_leads_to_the_same_id_with_a_higher_epoch_until_these_are_used_up() {
+fn a_name_keeps_its_id_until_the_epochs_are_exhausted() {
     let mut image = cluster(1);
     let init = |time_ms| init_producer("p", time_ms);
     assert_eq!(image.apply(&init(NOW_MS)), named(1, 0, NOW_MS));
@@ -73,13 +73,13 @@ fn full() -> Image {
 }
 
 #[test]
-fn a_new_name_takes_the_place_of_the_one_that_was_unused_longest_and_for_a_week() {
+fn a_new_name_evicts_the_least_recently_used_one_after_a_week() {
     let mut image = full();
     let message = "named producers are limited to 100000; reuse names, or omit the name to get a new producer id";
     let week_later = NOW_MS + NAMED_PRODUCER_UNUSED_MS_MIN;
     for time_ms in [0, NOW_MS, week_later - 1] {
         let new = init_producer("new", time_ms);
-        refused(&image, new, "LIMIT_EXCEEDED", message);
+        assert_rejected(&image, new, "LIMIT_EXCEEDED", message);
     }
     // An existing name evicts nothing.
     assert_eq!(
@@ -96,7 +96,7 @@ fn a_new_name_takes_the_place_of_the_one_that_was_unused_longest_and_for_a_week(
     assert_eq!(image.named_producers.len(), NAMED_PRODUCERS_MAX);
     assert!(known(&image, "new") && known(&image, "p1") && !known(&image, "p0"));
     let newer = init_producer("newer", week_later + 1);
-    refused(&image, newer, "LIMIT_EXCEEDED", message);
+    assert_rejected(&image, newer, "LIMIT_EXCEEDED", message);
     image
         .apply(&init_producer("newer", week_later + 2))
         .unwrap();
@@ -104,17 +104,17 @@ fn a_new_name_takes_the_place_of_the_one_that_was_unused_longest_and_for_a_week(
 }
 
 #[test]
-fn names_from_before_their_use_was_noted_give_way_first_and_the_oldest_before_the_others() {
+fn names_without_a_last_use_time_are_evicted_first_oldest_first() {
     let mut image = full();
     for name in ["p7", "p5"] {
         let name = ProducerName::parse(name, "shop").unwrap();
         let producers = Arc::make_mut(&mut image.named_producers);
         producers.get_mut(&name).unwrap().last_used_ms = 0;
     }
-    for (new, gone) in [("new", "p5"), ("newer", "p7")] {
+    for (new, evicted) in [("new", "p5"), ("newer", "p7")] {
         image.apply(&init_producer(new, NOW_MS)).unwrap();
-        let gone = ProducerName::parse(gone, "shop").unwrap();
-        assert!(!image.named_producers.contains_key(&gone));
+        let evicted = ProducerName::parse(evicted, "shop").unwrap();
+        assert!(!image.named_producers.contains_key(&evicted));
     }
     let newest = image.apply(&init_producer("newest", NOW_MS));
     assert_eq!(newest.unwrap_err().reason().name(), "LIMIT_EXCEEDED");

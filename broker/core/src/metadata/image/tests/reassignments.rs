@@ -1,11 +1,13 @@
 //! Explicit assignments, reassignments and requested elections.
 
-use super::elections::{KEY, fence, in_sync, judge, restart, state, three, unfence};
+use super::elections::{
+    KEY, fence, isr_change, propose_isr, restart, state, three_brokers, unfence,
+};
 use super::*;
 use crate::metadata::command::{KAFKA_LEVEL, LostWrites, SAFETY_LEVEL};
 use crate::metadata::election::{ElectLeaders, Election, ElectionKind};
+use crate::metadata::entities::AdminState;
 use crate::metadata::moves::{MoveReplicas, ReplicaMove};
-use crate::metadata::parts::Duty;
 use crate::metadata::testing::peer;
 
 fn ids(numbers: &[u32]) -> Vec<BrokerId> {
@@ -53,8 +55,8 @@ fn elect(kind: ElectionKind) -> Command {
 
 fn set_followers(image: &mut Image, leader: u32, followers: &[u32]) {
     let followers: Vec<_> = followers.iter().map(|id| peer(image, *id)).collect();
-    let change = in_sync(image, leader, &followers);
-    assert_eq!(judge(image, leader, change), Ok(()));
+    let change = isr_change(image, leader, &followers);
+    assert_eq!(propose_isr(image, leader, change), Ok(()));
 }
 
 /// The first partition's replicas, then those being added and removed.
@@ -87,16 +89,22 @@ fn partitions_get_the_assigned_replicas_and_a_live_leader() {
     apply(&mut image, &grow);
     let topic = image.topic(&name("orders")).unwrap();
     assert_eq!(topic.partitions[1].replicas, ids(&[2, 1, 3]));
-    let held: Vec<_> = image.brokers().map(|broker| broker.replicas).collect();
-    assert_eq!(held, [2, 1, 2, 1]);
+    let replica_counts: Vec<_> = image.brokers().map(|broker| broker.replicas).collect();
+    assert_eq!(replica_counts, [2, 1, 2, 1]);
 }
 
 #[test]
 fn invalid_assignments_are_rejected() {
     let mut image = cluster(4);
     fence(&mut image, 4);
-    let (broker, duty) = (BrokerId(3), Duty::Leaving);
-    apply(&mut image, &Command::SetDuty { broker, duty });
+    let (broker, admin_state) = (BrokerId(3), AdminState::Leaving);
+    apply(
+        &mut image,
+        &Command::SetAdminState {
+            broker,
+            admin_state,
+        },
+    );
     let cases: [(&[&[u32]], &str); 6] = [
         (
             &[&[]],
@@ -122,7 +130,7 @@ fn invalid_assignments_are_rejected() {
     ];
     for (assignments, message) in cases {
         let message = format!("assignments is {message}");
-        refused(&image, assigned(assignments), "INVALID_FIELD", &message);
+        assert_rejected(&image, assigned(assignments), "INVALID_FIELD", &message);
     }
 }
 
@@ -140,7 +148,7 @@ fn a_cancellation_returns_to_the_replicas_before_the_move() {
     apply(&mut image, &reassign(&[]));
     assert_eq!(progress(&image), [ids(&[2]), vec![], vec![]]);
     assert_eq!(factors(&image), (1, 1));
-    assert_eq!(apply(&mut image, &reassign(&[])), Applied::Nothing);
+    assert_eq!(apply(&mut image, &reassign(&[])), Applied::NoChange);
 }
 
 #[test]
@@ -179,14 +187,19 @@ fn a_move_from_before_the_upgrade_is_listed_and_cancelled() {
 }
 
 #[test]
-fn a_topic_follows_its_smallest_partition() {
+fn the_replication_factor_follows_the_smallest_partition() {
     let mut image = with_topic(&[&[1, 2, 3], &[2, 3, 4]]);
     apply(&mut image, &reassign(&[3]));
     assert_eq!(progress(&image), [ids(&[3]), vec![], vec![]]);
     assert_eq!(factors(&image), (1, 1));
     let even = update(&image, "orders", |it| it.replication_factor = Some(1));
     apply(&mut image, &even);
-    assert!(image.topic(&name("orders")).unwrap().has_factor(1));
+    assert!(
+        image
+            .topic(&name("orders"))
+            .unwrap()
+            .has_replication_factor(1)
+    );
 }
 
 #[test]
@@ -210,12 +223,12 @@ fn a_partition_never_shrinks_below_the_minimum_isr_of_its_topic() {
     apply(&mut image, &strict);
     let message = "replication_factor is \"1\"; topic default/orders requires 2 replicas in sync; lower \
                    min_in_sync_replicas (min.insync.replicas) first";
-    refused(&image, reassign(&[1]), "INVALID_FIELD", message);
+    assert_rejected(&image, reassign(&[1]), "INVALID_FIELD", message);
 }
 
 #[test]
-fn a_new_order_applies_at_once_and_an_election_follows_it_while_a_replica_is_down() {
-    let mut image = three();
+fn reordering_applies_immediately_and_guides_elections_while_a_replica_is_down() {
+    let mut image = three_brokers();
     fence(&mut image, 3);
     apply(&mut image, &reassign(&[3, 2, 1]));
     assert_eq!(
@@ -243,7 +256,7 @@ fn only_an_unclean_election_without_a_leader_records_a_loss() {
     let mut image = with_topic(&[&[1, 2]]);
     assert_eq!(
         apply(&mut image, &elect(ElectionKind::Unclean)),
-        Applied::Nothing
+        Applied::NoChange
     );
     fence(&mut image, 1);
     fence(&mut image, 2);
@@ -255,7 +268,7 @@ fn only_an_unclean_election_without_a_leader_records_a_loss() {
     unfence(&mut image, 1);
     assert_eq!(
         apply(&mut image, &elect(ElectionKind::Preferred)),
-        Applied::Nothing
+        Applied::NoChange
     );
     apply(&mut image, &elect(ElectionKind::Unclean));
     assert_eq!(state(&image), "led by 1 under 3, in sync [1], eligible []");

@@ -5,7 +5,7 @@ use uuid::Uuid;
 
 use super::*;
 use crate::ids::{PartitionIdx, StorageId};
-use crate::limits::{BROKER_PARTITIONS_MAX, NUMBER_MAX};
+use crate::limits::{BROKER_PARTITIONS_MAX, COUNTER_MAX};
 use crate::metadata::command::CreateGroupsTopic;
 use crate::metadata::testing::{allocate, init_producer, topic_defaults};
 use crate::metadata::tier::{RestoredFrom, TierHead};
@@ -56,7 +56,7 @@ fn head(leader_epoch: u32, start: u64, end: u64) -> TierHead {
 }
 
 #[test]
-fn a_restored_cluster_has_the_topics_and_nothing_else_of_the_old_one() {
+fn a_restored_cluster_keeps_only_the_topics() {
     let (old, mut image) = (snapshot(), restored(0));
     assert_eq!(image.cluster(), Some(new_cluster()));
     let from = RestoredFrom {
@@ -65,13 +65,13 @@ fn a_restored_cluster_has_the_topics_and_nothing_else_of_the_old_one() {
     };
     assert_eq!(image.restored_from(), Some(from));
     assert_eq!(
-        (image.brokers().count(), image.tombstones().count()),
+        (image.brokers().count(), image.deleted_topics().count()),
         (0, 0)
     );
     assert_eq!((image.groups_topic(), image.topic_defaults()), (None, None));
     for (old, topic) in old.topics().zip(image.topics()) {
-        let what = |topic: &Topic| (topic.id, topic.name.clone(), topic.partitions.len());
-        assert_eq!(what(topic), what(old));
+        let identity = |topic: &Topic| (topic.id, topic.name.clone(), topic.partitions.len());
+        assert_eq!(identity(topic), identity(old));
         assert!(topic.partitions.iter().all(|partition| {
             partition.replicas.is_empty()
                 && partition.isr.is_empty()
@@ -95,7 +95,7 @@ fn a_restored_cluster_has_the_topics_and_nothing_else_of_the_old_one() {
 }
 
 #[test]
-fn producer_ids_go_on_behind_the_highest_that_is_known() {
+fn producer_ids_continue_after_the_highest_known() {
     for (at_least, first) in [(0, 1_002), (5_000, 5_000)] {
         let block = Applied::ProducerIds(ProducerId(first)..ProducerId(first + 1));
         let allocate = allocate(1);
@@ -120,14 +120,14 @@ fn the_first_broker_of_a_restored_cluster_leads_every_partition() {
         broker: BrokerId(3),
         epoch,
         rolled_back: false,
-        led: vec![led(1, 0), led(1, 1), led(2, 0)],
+        led_partitions: vec![led(1, 0), led(1, 1), led(2, 0)],
     });
     assert_eq!(applied, expected);
-    let own = [BrokerId(3)];
+    let first_broker = [BrokerId(3)];
     for partition in image.topics().flat_map(|topic| &topic.partitions) {
         assert_eq!(
             (&partition.replicas[..], &partition.isr[..]),
-            (&own[..], &own[..])
+            (&first_broker[..], &first_broker[..])
         );
         assert_eq!(partition.leader, Some(BrokerId(3)));
     }
@@ -135,7 +135,11 @@ fn the_first_broker_of_a_restored_cluster_leads_every_partition() {
     assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&image));
 
     let again = image.apply(&register(3, &[1, 2])).unwrap();
-    let Applied::BrokerRegistered(Registered { led, .. }) = again else {
+    let Applied::BrokerRegistered(Registered {
+        led_partitions: led,
+        ..
+    }) = again
+    else {
         panic!("it is a registration");
     };
     assert_eq!(led.len(), 3);
@@ -144,7 +148,7 @@ fn the_first_broker_of_a_restored_cluster_leads_every_partition() {
 }
 
 #[test]
-fn a_head_that_the_snapshot_did_not_see_raises_the_leader_epoch_above_its_own() {
+fn a_head_newer_than_the_snapshot_raises_the_leader_epoch() {
     let mut image = restored(0);
     let key = topic_id(1).partition(PartitionIdx(1));
     for (epoch, expected) in [(0, 1), (5, 6)] {
@@ -157,24 +161,24 @@ fn a_head_that_the_snapshot_did_not_see_raises_the_leader_epoch_above_its_own() 
     let absent = topic_id(1).partition(PartitionIdx(2));
     assert!(!image.set_tier_head(absent, head(0, 10, 20)));
     assert!(!image.set_tier_head(key, head(0, 21, 20)));
-    assert!(!image.set_tier_head(key, head(NUMBER_MAX, 10, 20)));
+    assert!(!image.set_tier_head(key, head(COUNTER_MAX, 10, 20)));
     assert_eq!(image, before);
 }
 
 #[test]
-fn a_topic_that_is_deleted_before_any_broker_is_there_leaves_nothing_behind() {
+fn a_topic_deleted_before_any_broker_registers_leaves_no_marker() {
     let mut image = restored(0);
     let delete = Command::DeleteTopic(DeleteTopic {
         id: topic_id(1),
         tiered: false,
     });
     image.apply(&delete).unwrap();
-    assert_eq!(image.tombstones().count(), 0);
+    assert_eq!(image.deleted_topics().count(), 0);
     assert_eq!(Image::decode(&image.encode()).as_ref(), Ok(&image));
 }
 
 #[test]
-fn more_partitions_than_a_broker_takes_are_not_given_to_one() {
+fn a_restore_over_the_brokers_partition_limit_is_rejected() {
     let mut large = cluster(2);
     for number in 1..=11 {
         let topic = CreateTopic {
@@ -187,18 +191,18 @@ fn more_partitions_than_a_broker_takes_are_not_given_to_one() {
     assert!(partitions > BROKER_PARTITIONS_MAX);
     let image = Image::restored(large, new_cluster(), ProducerId(0));
     let message = "partitions on one broker are limited to 100000; restore fewer topics";
-    refused(&image, register(3, &[1]), "LIMIT_EXCEEDED", message);
+    assert_rejected(&image, register(3, &[1]), "LIMIT_EXCEEDED", message);
 }
 
 #[test]
-fn a_topic_alone_reads_back_and_takes_its_place_in_another_image() {
+fn a_single_topic_image_round_trips_and_imports_into_another_image() {
     let old = snapshot();
     let orders = old.topic_by_id(topic_id(1)).unwrap().clone();
-    let alone = old.with_topic_alone(topic_id(1));
-    let alone = Image::decode(&alone.encode()).unwrap();
-    assert_eq!(alone.topics().count(), 1);
+    let single = old.with_single_topic(topic_id(1));
+    let single = Image::decode(&single.encode()).unwrap();
+    assert_eq!(single.topics().count(), 1);
     assert_eq!(
-        (alone.cluster(), alone.revision()),
+        (single.cluster(), single.revision()),
         (old.cluster(), old.revision())
     );
 
@@ -208,10 +212,10 @@ fn a_topic_alone_reads_back_and_takes_its_place_in_another_image() {
         revision: Revision(1_000),
         ..orders.clone()
     };
-    assert_eq!(image.take_topic(&renamed), Some(topic_id(1)));
+    assert_eq!(image.import_topic(&renamed), Some(topic_id(1)));
     assert_eq!(image.topic_by_id(topic_id(1)), None);
     assert_eq!(image.topic_by_id(topic_id(9)).unwrap().name, orders.name);
     assert_eq!(image.revision(), Revision(1_000));
-    image.forget_topic(topic_id(9));
+    image.remove_topic(topic_id(9));
     assert_eq!(image.topic(&orders.name), None);
 }

@@ -5,11 +5,11 @@ use headwater_record::Offset;
 
 use super::*;
 use crate::ids::PartitionIdx;
-use crate::limits::{TIER_HEADS_PER_COMMAND_MAX, TOMBSTONE_HEADS_MAX};
+use crate::limits::{DELETED_TOPIC_HEADS_MAX, TIER_HEADS_PER_COMMAND_MAX};
 use crate::metadata::EncodedCommand;
 use crate::metadata::testing::level_1;
 use crate::metadata::tier::{
-    CommitTierHeads, JudgedHeads, RestoredFrom, TierHead, TierHeadCommit, TierHeadRefused,
+    CommitTierHeads, RestoredFrom, TierHead, TierHeadCommit, TierHeadRejected, TierHeadResults,
 };
 
 fn partition(index: u32) -> PartitionKey {
@@ -26,7 +26,7 @@ fn head(number: u64, start: u64, end: u64) -> TierHead {
     }
 }
 
-fn follows(parent: Option<u64>, index: u32, head: TierHead) -> TierHeadCommit {
+fn head_commit(parent: Option<u64>, index: u32, head: TierHead) -> TierHeadCommit {
     TierHeadCommit {
         partition: partition(index),
         parent,
@@ -46,10 +46,10 @@ fn commit(heads: Vec<TierHeadCommit>) -> Command {
 fn tiered() -> Image {
     let mut image = cluster(1);
     create_topic(&mut image, "orders", 1, 3);
-    let command = commit(vec![follows(None, 0, head(4, 10, 20))]);
-    let committed = Applied::TierHeads(JudgedHeads {
+    let command = commit(vec![head_commit(None, 0, head(4, 10, 20))]);
+    let committed = Applied::TierHeads(TierHeadResults {
         committed: vec![partition(0)],
-        refused: vec![],
+        rejected: vec![],
     });
     assert_eq!(image.apply(&command), Ok(committed));
     image
@@ -64,7 +64,7 @@ fn a_head_replaces_the_one_that_it_names_as_its_parent() {
     let mut image = tiered();
     assert_eq!(tier(&image, 0), Some(head(4, 10, 20)));
     let next = head(9, 10, 35);
-    let command = commit(vec![follows(Some(4), 0, next)]);
+    let command = commit(vec![head_commit(Some(4), 0, next)]);
     let before = image.revision();
     image.apply(&command).unwrap();
     assert_eq!(tier(&image, 0), Some(next));
@@ -79,81 +79,87 @@ fn a_head_replaces_the_one_that_it_names_as_its_parent() {
 }
 
 #[test]
-fn a_head_that_cannot_be_is_refused_with_the_reason_and_changes_nothing() {
+fn an_invalid_head_is_rejected_with_the_reason_and_changes_nothing() {
     let mut image = tiered();
     create_topic(&mut image, "other", 2, 1);
-    let check = |broker, commit: TierHeadCommit, why: TierHeadRefused, message: &str| {
+    let check = |broker, commit: TierHeadCommit, reason: TierHeadRejected, message: &str| {
         let mut after = image.clone();
         let command = Command::CommitTierHeads(CommitTierHeads {
             broker: BrokerId(broker),
             heads: vec![commit],
         });
-        let refused = Applied::TierHeads(JudgedHeads {
+        let rejected = Applied::TierHeads(TierHeadResults {
             committed: vec![],
-            refused: vec![(commit.partition, why)],
+            rejected: vec![(commit.partition, reason)],
         });
-        assert_eq!(after.apply(&command), Ok(refused));
-        assert_eq!(after, image, "{why:?}: not even the revision changes");
-        assert_eq!(why.to_string(), message);
+        assert_eq!(after.apply(&command), Ok(rejected));
+        assert_eq!(after, image, "{reason:?}: not even the revision changes");
+        assert_eq!(reason.to_string(), message);
     };
-    let good = follows(Some(4), 0, head(5, 10, 30));
+    let good = head_commit(Some(4), 0, head(5, 10, 30));
 
-    let gone = "the topic is gone; delete what was uploaded";
+    let deleted_message = "the topic is gone; delete what was uploaded";
     let no_topic = TierHeadCommit {
         partition: topic_id(3).partition(PartitionIdx(0)),
         ..good
     };
-    check(1, no_topic, TierHeadRefused::TopicGone, gone);
-    let no_partition = follows(None, 3, head(5, 10, 30));
-    check(1, no_partition, TierHeadRefused::TopicGone, gone);
+    check(1, no_topic, TierHeadRejected::TopicDeleted, deleted_message);
+    let no_partition = head_commit(None, 3, head(5, 10, 30));
+    check(
+        1,
+        no_partition,
+        TierHeadRejected::TopicDeleted,
+        deleted_message,
+    );
 
     let message = "the broker does not lead the partition; leave the tier to the leader";
-    check(2, good, TierHeadRefused::NotLeader, message);
+    check(2, good, TierHeadRejected::NotLeader, message);
 
     let mut later = good;
     later.head.leader_epoch = LeaderEpoch(1);
     let current = LeaderEpoch(0);
     let message = "the leader epoch is 0; commit under that one";
-    check(1, later, TierHeadRefused::StaleEpoch { current }, message);
+    check(1, later, TierHeadRejected::StaleEpoch { current }, message);
 
     for parent in [None, Some(3), Some(5)] {
-        let wrong = TierHeadRefused::WrongParent { current: Some(4) };
+        let wrong = TierHeadRejected::WrongParent { current: Some(4) };
         let message = "the present head is 4; begin again from that one";
         check(1, TierHeadCommit { parent, ..good }, wrong, message);
     }
-    let first = follows(Some(1), 1, head(5, 10, 30));
-    let wrong = TierHeadRefused::WrongParent { current: None };
+    let first = head_commit(Some(1), 1, head(5, 10, 30));
+    let wrong = TierHeadRejected::WrongParent { current: None };
     let message = "the present head is none; begin again from that one";
     check(1, first, wrong, message);
 
     for number in [0, 3, 4] {
-        let commit = follows(Some(4), 0, head(number, 10, 30));
+        let commit = head_commit(Some(4), 0, head(number, 10, 30));
         let message = "the number is not above the present head's; take the next free one";
-        check(1, commit, TierHeadRefused::NumberNotAbove, message);
+        check(1, commit, TierHeadRejected::NumberNotIncreasing, message);
     }
     for (start, end) in [(9, 30), (10, 19), (31, 30)] {
-        let commit = follows(Some(4), 0, head(5, start, end));
+        let commit = head_commit(Some(4), 0, head(5, start, end));
         let message = "start or end of the head would move back; offsets in the tier only move \
                        forward";
-        check(1, commit, TierHeadRefused::MovesBack, message);
+        check(1, commit, TierHeadRejected::OffsetsRegress, message);
     }
-    let first = follows(None, 1, head(5, 31, 30));
-    let message = TierHeadRefused::MovesBack.to_string();
-    check(1, first, TierHeadRefused::MovesBack, &message);
+    let first = head_commit(None, 1, head(5, 31, 30));
+    let message = TierHeadRejected::OffsetsRegress.to_string();
+    check(1, first, TierHeadRejected::OffsetsRegress, &message);
 }
 
 #[test]
-fn a_head_of_a_leadership_that_has_ended_is_refused() {
+fn a_head_of_an_earlier_leader_epoch_is_rejected() {
     let mut image = tiered();
     image.apply(&register(1, &[1, 2])).unwrap();
-    let stale = follows(Some(4), 0, head(5, 10, 30));
-    let Ok(Applied::TierHeads(JudgedHeads { refused, .. })) = image.apply(&commit(vec![stale]))
+    let stale = head_commit(Some(4), 0, head(5, 10, 30));
+    let Ok(Applied::TierHeads(TierHeadResults { rejected, .. })) =
+        image.apply(&commit(vec![stale]))
     else {
         panic!("expected tier head results");
     };
     let current = LeaderEpoch(1);
-    let why = TierHeadRefused::StaleEpoch { current };
-    assert_eq!(refused, [(partition(0), why)]);
+    let reason = TierHeadRejected::StaleEpoch { current };
+    assert_eq!(rejected, [(partition(0), reason)]);
     let mut fresh = stale;
     fresh.head.leader_epoch = current;
     image.apply(&commit(vec![fresh])).unwrap();
@@ -161,25 +167,25 @@ fn a_head_of_a_leadership_that_has_ended_is_refused() {
 }
 
 #[test]
-fn heads_of_one_command_are_judged_one_by_one_in_their_order() {
+fn heads_of_one_command_are_validated_in_order() {
     let mut image = tiered();
     let before = image.revision();
     let command = commit(vec![
-        follows(None, 2, head(1, 0, 10)),
-        follows(None, 0, head(7, 10, 30)),
-        follows(None, 1, head(1, 0, 0)),
+        head_commit(None, 2, head(1, 0, 10)),
+        head_commit(None, 0, head(7, 10, 30)),
+        head_commit(None, 1, head(1, 0, 0)),
         // Its parent is the head committed earlier in this command.
-        follows(Some(1), 2, head(2, 0, 20)),
-        follows(Some(1), 2, head(3, 0, 30)),
+        head_commit(Some(1), 2, head(2, 0, 20)),
+        head_commit(Some(1), 2, head(3, 0, 30)),
     ]);
-    let wrong = |number| TierHeadRefused::WrongParent {
+    let wrong = |number| TierHeadRejected::WrongParent {
         current: Some(number),
     };
-    let judged = Applied::TierHeads(JudgedHeads {
+    let results = Applied::TierHeads(TierHeadResults {
         committed: vec![partition(2), partition(1), partition(2)],
-        refused: vec![(partition(0), wrong(4)), (partition(2), wrong(2))],
+        rejected: vec![(partition(0), wrong(4)), (partition(2), wrong(2))],
     });
-    assert_eq!(image.apply(&command), Ok(judged));
+    assert_eq!(image.apply(&command), Ok(results));
     assert_eq!(tier(&image, 0), Some(head(4, 10, 20)));
     assert_eq!(tier(&image, 1), Some(head(1, 0, 0)));
     assert_eq!(tier(&image, 2), Some(head(2, 0, 20)));
@@ -189,20 +195,20 @@ fn heads_of_one_command_are_judged_one_by_one_in_their_order() {
 #[test]
 fn a_command_names_a_bounded_number_of_heads() {
     let mut image = tiered();
-    let nothing = Applied::TierHeads(JudgedHeads {
+    let nothing = Applied::TierHeads(TierHeadResults {
         committed: vec![],
-        refused: vec![],
+        rejected: vec![],
     });
     let before = image.clone();
     assert_eq!(image.apply(&commit(vec![])), Ok(nothing));
     assert_eq!(image, before);
-    let same = follows(None, 1, head(1, 0, 1));
-    let most = commit(vec![same; TIER_HEADS_PER_COMMAND_MAX]);
-    let bytes = crate::metadata::wire::encode_command(&most).len();
+    let same = head_commit(None, 1, head(1, 0, 1));
+    let at_limit = commit(vec![same; TIER_HEADS_PER_COMMAND_MAX]);
+    let bytes = crate::metadata::wire::encode_command(&at_limit).len();
     assert!(bytes < crate::limits::COMMAND_BYTES_MAX, "{bytes}");
-    let more = commit(vec![same; TIER_HEADS_PER_COMMAND_MAX + 1]);
+    let over_limit = commit(vec![same; TIER_HEADS_PER_COMMAND_MAX + 1]);
     let message = "tier heads in one command are limited to 10000; send several commands";
-    refused(&image, more, "LIMIT_EXCEEDED", message);
+    assert_rejected(&image, over_limit, "LIMIT_EXCEEDED", message);
 }
 
 fn delete(tiered: bool) -> Command {
@@ -212,43 +218,43 @@ fn delete(tiered: bool) -> Command {
     })
 }
 
-fn of_the_broker() -> Command {
+fn confirm_by_broker() -> Command {
     Command::ConfirmTopicDeleted {
         id: topic_id(1),
         broker: BrokerId(1),
     }
 }
 
-fn of_the_tier() -> Command {
+fn confirm_by_tier() -> Command {
     Command::ConfirmTierDeleted { id: topic_id(1) }
 }
 
 #[test]
-fn a_tombstone_keeps_the_heads_until_broker_and_tier_have_confirmed_in_either_order() {
+fn a_deleted_topic_keeps_its_heads_until_broker_and_tier_confirm_in_either_order() {
     for [first, second] in [
-        [of_the_broker(), of_the_tier()],
-        [of_the_tier(), of_the_broker()],
+        [confirm_by_broker(), confirm_by_tier()],
+        [confirm_by_tier(), confirm_by_broker()],
     ] {
         let mut image = tiered();
         image.apply(&delete(true)).unwrap();
-        let tombstone = image.tombstones().next().unwrap().1.clone();
-        assert!(tombstone.tiered);
-        assert_eq!(tombstone.heads, [(0, head(4, 10, 20))].into());
+        let deleted = image.deleted_topics().next().unwrap().1.clone();
+        assert!(deleted.tiered);
+        assert_eq!(deleted.heads, [(0, head(4, 10, 20))].into());
         let confirmed = |last| Ok(Applied::TopicDeletionConfirmed { last });
         assert_eq!(image.apply(&first), confirmed(false));
-        assert_eq!(image.apply(&first), Ok(Applied::Nothing));
-        let left = image.tombstones().next().unwrap().1.clone();
-        assert_eq!(left.tiered, !left.heads.is_empty());
+        assert_eq!(image.apply(&first), Ok(Applied::NoChange));
+        let remaining = image.deleted_topics().next().unwrap().1.clone();
+        assert_eq!(remaining.tiered, !remaining.heads.is_empty());
         assert_eq!(image.apply(&second), confirmed(true));
-        assert_eq!(image.tombstones().count(), 0);
-        for confirm in [of_the_broker(), of_the_tier()] {
-            assert_eq!(image.apply(&confirm), Ok(Applied::Nothing));
+        assert_eq!(image.deleted_topics().count(), 0);
+        for confirm in [confirm_by_broker(), confirm_by_tier()] {
+            assert_eq!(image.apply(&confirm), Ok(Applied::NoChange));
         }
     }
 }
 
 #[test]
-fn a_tombstone_waits_for_the_tier_where_a_head_or_the_proposer_says_so() {
+fn a_deleted_topic_waits_for_the_tier_if_it_has_a_head_or_the_proposer_has_a_tier() {
     let with_head = tiered();
     let mut without = cluster(1);
     create_topic(&mut without, "orders", 1, 3);
@@ -263,7 +269,11 @@ fn a_tombstone_waits_for_the_tier_where_a_head_or_the_proposer_says_so() {
         image.apply(&delete(proposer)).unwrap();
         let last = !waits;
         let confirmed = Applied::TopicDeletionConfirmed { last };
-        assert_eq!(image.apply(&of_the_broker()), Ok(confirmed), "{proposer}");
+        assert_eq!(
+            image.apply(&confirm_by_broker()),
+            Ok(confirmed),
+            "{proposer}"
+        );
     }
 }
 
@@ -271,9 +281,9 @@ fn a_tombstone_waits_for_the_tier_where_a_head_or_the_proposer_says_so() {
 fn heads_of_deleted_topics_are_bounded() {
     let mut image = tiered();
     image.apply(&delete(true)).unwrap();
-    let gone = image.tombstones.get_mut(&topic_id(1)).unwrap();
-    let most = TOMBSTONE_HEADS_MAX as u32;
-    gone.heads = (0..most).map(|index| (index, head(1, 0, 1))).collect();
+    let deleted = image.deleted_topics.get_mut(&topic_id(1)).unwrap();
+    let heads_max = DELETED_TOPIC_HEADS_MAX as u32;
+    deleted.heads = (0..heads_max).map(|index| (index, head(1, 0, 1))).collect();
     create_topic(&mut image, "next", 2, 1);
     let next = topic_id(2).partition(PartitionIdx(0));
     let leader_epoch = image.partition(next).unwrap().leader_epoch;
@@ -293,16 +303,16 @@ fn heads_of_deleted_topics_are_bounded() {
     image.apply(&command).unwrap();
     let message = "partitions of deleted topics that are in the tier are limited to 1000000; \
                    restore access to the object store, so that their objects can be deleted";
-    refused(&image, delete_next, "LIMIT_EXCEEDED", message);
+    assert_rejected(&image, delete_next, "LIMIT_EXCEEDED", message);
 }
 
 #[test]
-fn only_the_cluster_that_it_was_restored_from_is_adopted() {
+fn only_the_source_cluster_can_be_adopted() {
     let mut image = tiered();
     let adopt = |cluster| Command::AdoptTier { cluster };
     let message =
         format!("this cluster was not restored from cluster {CLUSTER}; name the one it comes from");
-    refused(&image, adopt(CLUSTER), "NOT_RESTORED_FROM", &message);
+    assert_rejected(&image, adopt(CLUSTER), "NOT_RESTORED_FROM", &message);
     let from = |adopted| {
         Some(RestoredFrom {
             cluster: CLUSTER,
@@ -317,11 +327,11 @@ fn only_the_cluster_that_it_was_restored_from_is_adopted() {
     );
     assert_eq!(image.apply(&adopt(CLUSTER)), Ok(Applied::TierAdopted));
     assert_eq!(image.restored_from(), from(true));
-    assert_eq!(image.apply(&adopt(CLUSTER)), Ok(Applied::Nothing));
+    assert_eq!(image.apply(&adopt(CLUSTER)), Ok(Applied::NoChange));
 }
 
 /// The commands that an image from before tiered storage must reject.
-fn commands_of_the_tier() -> Vec<Command> {
+fn tier_commands() -> Vec<Command> {
     let mut tiering = create("more", 9, 1);
     tiering.config.tiering = Some(false);
     let mut local_ms = create("more", 9, 1);
@@ -339,7 +349,7 @@ fn commands_of_the_tier() -> Vec<Command> {
     };
     vec![
         commit(vec![]),
-        of_the_tier(),
+        confirm_by_tier(),
         Command::AdoptTier { cluster: CLUSTER },
         delete(true),
         Command::CreateTopic(tiering),
@@ -349,12 +359,12 @@ fn commands_of_the_tier() -> Vec<Command> {
 }
 
 #[test]
-fn an_image_of_before_the_tier_takes_nothing_of_it_until_its_level_is_raised() {
+fn a_pre_tier_image_rejects_tier_commands_until_its_level_is_raised() {
     let mut image = level_1();
     let message = "this needs feature level 2, the cluster is at 1; upgrade every broker, then \
                    raise the level";
-    for command in commands_of_the_tier() {
-        refused(&image, command, "FEATURE_LEVEL_TOO_LOW", message);
+    for command in tier_commands() {
+        assert_rejected(&image, command, "FEATURE_LEVEL_TOO_LOW", message);
     }
     create_topic(&mut image, "plain", 8, 1);
     assert_eq!(
@@ -365,33 +375,33 @@ fn an_image_of_before_the_tier_takes_nothing_of_it_until_its_level_is_raised() {
 
     let raise = |level| Command::RaiseFeatureLevel { level };
     let message = "feature level 2 is above 1, the highest that all brokers support; upgrade them";
-    refused(&image, raise(2), "FEATURE_LEVEL_UNKNOWN", message);
-    assert_eq!(image.apply(&raise(1)), Ok(Applied::Nothing));
+    assert_rejected(&image, raise(2), "FEATURE_LEVEL_UNKNOWN", message);
+    assert_eq!(image.apply(&raise(1)), Ok(Applied::NoChange));
     image.apply(&register(1, &[2, 3])).unwrap();
     let raised = Applied::FeatureLevelRaised { level: 2 };
     assert_eq!(image.apply(&raise(2)), Ok(raised));
-    assert_eq!(image.apply(&raise(2)), Ok(Applied::Nothing));
-    assert_eq!(image.apply(&raise(1)), Ok(Applied::Nothing));
+    assert_eq!(image.apply(&raise(2)), Ok(Applied::NoChange));
+    assert_eq!(image.apply(&raise(1)), Ok(Applied::NoChange));
     assert_eq!(image.feature_level(), 2);
-    for command in commands_of_the_tier() {
-        let needs_more = |refused: Refused| matches!(refused, Refused::FeatureLevel { .. });
+    for command in tier_commands() {
+        let needs_more = |rejected: Rejected| matches!(rejected, Rejected::FeatureLevel { .. });
         assert!(!image.clone().apply(&command).is_err_and(needs_more));
     }
 }
 
 #[test]
-fn a_level_is_raised_only_as_far_as_every_broker_knows() {
+fn a_level_is_raised_only_as_far_as_all_brokers_support() {
     let mut image = cluster(2);
     let message = "feature level 9 is above 8, the highest that all brokers support; upgrade them";
     let raise = Command::RaiseFeatureLevel { level: 9 };
-    refused(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
+    assert_rejected(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
     let mut newer = registration(1, &[1, 2]);
     newer.feature_level_max = 9;
     image.apply(&Command::RegisterBroker(newer)).unwrap();
-    refused(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
+    assert_rejected(&image, raise.clone(), "FEATURE_LEVEL_UNKNOWN", message);
     let mut empty = Image::default();
     empty.apply(&form()).unwrap();
-    refused(&empty, raise, "FEATURE_LEVEL_UNKNOWN", message);
+    assert_rejected(&empty, raise, "FEATURE_LEVEL_UNKNOWN", message);
 }
 
 /// A released broker exits when it finds such an entry in the metadata log.
@@ -403,9 +413,12 @@ fn no_command_is_encoded_that_a_broker_cannot_read() {
     released.feature_level_max = 6;
     image.apply(&Command::RegisterBroker(released)).unwrap();
     let raise = Command::RaiseFeatureLevel { level: 8 };
-    let refusal = Refused::FeatureLevelUnknown { asked: 8, known: 6 };
-    assert_eq!(EncodedCommand::of(&raise, &image), Err(refusal));
+    let rejection = Rejected::FeatureLevelUnknown {
+        requested: 8,
+        known: 6,
+    };
+    assert_eq!(EncodedCommand::encode(&raise, &image), Err(rejection));
     let upgraded = registration(1, &[1, 2]);
     image.apply(&Command::RegisterBroker(upgraded)).unwrap();
-    EncodedCommand::of(&raise, &image).unwrap();
+    EncodedCommand::encode(&raise, &image).unwrap();
 }

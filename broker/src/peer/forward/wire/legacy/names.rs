@@ -5,14 +5,14 @@ use std::borrow::Cow;
 use bytes::Bytes;
 use headwater_core::group::classic::{self, GenerationId};
 use headwater_core::group::{
-    self, Agreed, Assignment, Assignor, ClassicTexts, Client, CommittedOffset, GroupDescription,
-    GroupEpoch, GroupKey, GroupKind, GroupState, GroupSummary, InstanceId, MemberDescription,
-    MemberId, Progress, Subscription,
+    self, Assignment, Assignor, ClassicPayloads, ClassicProtocol, Client, CommittedOffset,
+    GroupDescription, GroupEpoch, GroupKey, GroupKind, GroupState, GroupSummary, InstanceId,
+    MemberDescription, MemberId, Progress, Subscription,
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::names::TopicName;
 use headwater_core::replica::{
-    self, Acks, DuplicateIf, Order, OrderStream, Outcome, PipelinePosition,
+    self, Acks, DuplicateMatch, Order, OrderStream, Outcome, PipelinePosition,
 };
 use headwater_log::{AppendedBatch, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
@@ -29,7 +29,7 @@ object!(Terms {
     "acks" => acks: Acks,
     "expected_offset" => expected_offset: Option<Offset>,
     "order" => order: Option<Order>,
-    "duplicate_if" => duplicate_if: DuplicateIf,
+    "duplicate_if" => duplicate_if: DuplicateMatch,
     // Released brokers neither send nor read it.
     #[serde(default = "unknown_position", skip_serializing_if = "is_unknown")]
     "pipeline" => pipeline: PipelinePosition,
@@ -39,7 +39,7 @@ object!(Order { "stream" => stream: OrderStream, "window" => window: u32, "posit
 
 tagged!(Acks { "None" => None, "Leader" => Leader, "All" => All });
 
-tagged!(DuplicateIf {
+tagged!(DuplicateMatch {
     "SameBytes" => SameBytes,
     "SameRecords" => SameRecords { "arrived_ms" => arrived_ms: i64 },
     "SameSequences" => SameSequences,
@@ -50,7 +50,7 @@ tagged!(Outcome {
     "StartMoved" => StartMoved(value: Offset),
 });
 
-tagged!(replica::Refusal {
+tagged!(replica::Rejection {
     "NotLeader" => NotLeader,
     "TooLarge" => TooLarge { "got" => got: usize, "max" => max: usize },
     "ControlBatch" => ControlBatch,
@@ -141,7 +141,7 @@ object!(group::Caller {
 
 object!(Assignment { "epoch" => epoch: GroupEpoch, "partitions" => partitions: Vec<PartitionKey> });
 
-tagged!(group::Answer {
+tagged!(group::Response {
     "Joined" => Joined {
         "joined" => joined: GroupEpoch,
         "assignment" => assignment: Assignment,
@@ -149,11 +149,11 @@ tagged!(group::Answer {
     },
     "Heartbeat" => Heartbeat(value: Option<Assignment>),
     "Done" => Done,
-    "Partitions" => Partitions(value: Vec<Result<(), group::Refusal>>),
+    "Partitions" => Partitions(value: Vec<Result<(), group::Rejection>>),
     "Offsets" => Offsets(value: Vec<(PartitionKey, Progress)>),
     "Group" => Group(value: Box<GroupDescription>),
     "Groups" => Groups(value: Vec<GroupDescription>),
-    "Classic" => Classic(value: classic::Answer),
+    "Classic" => Classic(value: classic::Response),
 });
 
 tagged!(Progress { "Committed" => Committed(value: CommittedOffset), "Nowhere" => Nowhere, "Added" => Added });
@@ -177,7 +177,7 @@ tagged!(classic::Request {
     "Join" => Join { "join" => join: Box<classic::Join>, "new_id" => new_id: MemberId },
     "Sync" => Sync(value: Box<classic::Sync>),
     "Heartbeat" => Heartbeat(value: classic::Caller),
-    "Leave" => Leave(value: Vec<classic::Leaver>),
+    "Leave" => Leave(value: Vec<classic::LeavingMember>),
     "Commit" => Commit { "by" => by: classic::Caller, "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)> },
 });
 
@@ -206,23 +206,23 @@ object!(classic::Sync {
     "by" => by: classic::Caller,
     "protocol_type" => protocol_type: Option<String>,
     "protocol" => protocol: Option<String>,
-    "assignments" => assignments: Vec<(MemberId, classic::Assigned)>,
+    "assignments" => assignments: Vec<(MemberId, classic::MemberAssignment)>,
 });
 
-object!(classic::Assigned { "bytes" => bytes: Bytes, "partitions" => partitions: Vec<PartitionKey> });
+object!(classic::MemberAssignment { "bytes" => bytes: Bytes, "partitions" => partitions: Vec<PartitionKey> });
 
-tagged!(classic::Leaver {
+tagged!(classic::LeavingMember {
     "Member" => Member { "id" => id: MemberId, "instance" => instance: Option<InstanceId> },
     "Instance" => Instance(value: InstanceId),
 });
 
-tagged!(classic::Answer {
+tagged!(classic::Response {
     "IdGiven" => IdGiven(value: MemberId),
     "Joined" => Joined(value: Box<classic::Joined>),
     "Synced" => Synced(value: classic::Synced),
     "Done" => Done,
-    "Left" => Left(value: Vec<Result<(), group::Refusal>>),
-    "Committed" => Committed(value: Vec<Result<(), group::Refusal>>),
+    "Left" => Left(value: Vec<Result<(), group::Rejection>>),
+    "Committed" => Committed(value: Vec<Result<(), group::Rejection>>),
 });
 
 object!(classic::Joined {
@@ -263,10 +263,10 @@ object!(GroupSummary {
     "assignor" => assignor: Assignor,
     "members" => members: usize,
     "empty_since_ms" => empty_since_ms: Option<i64>,
-    "agreed" => agreed: Option<Agreed>,
+    "agreed" => agreed: Option<ClassicProtocol>,
 });
 
-object!(Agreed { "protocol_type" => protocol_type: String, "protocol" => protocol: String });
+object!(ClassicProtocol { "protocol_type" => protocol_type: String, "protocol" => protocol: String });
 
 object!(GroupDescription {
     "summary" => summary: GroupSummary,
@@ -284,12 +284,12 @@ object!(MemberDescription {
     "epoch" => epoch: GroupEpoch,
     "assigned" => assigned: Vec<PartitionKey>,
     "revoking" => revoking: Vec<PartitionKey>,
-    "classic" => classic: Option<ClassicTexts>,
+    "classic" => classic: Option<ClassicPayloads>,
 });
 
-object!(ClassicTexts { "metadata" => metadata: Bytes, "assignment" => assignment: Bytes });
+object!(ClassicPayloads { "metadata" => metadata: Bytes, "assignment" => assignment: Bytes });
 
-tagged!(group::Refusal {
+tagged!(group::Rejection {
     "NotCoordinator" => NotCoordinator,
     "StorageFull" => StorageFull,
     "UnknownMember" => UnknownMember { "group" => group: GroupKey, "member" => member: MemberId },

@@ -1,6 +1,6 @@
 //! The table for `forward_append.proto`.
 
-use headwater_core::replica::{Acks, DuplicateIf, Order, Outcome, PipelinePosition, Refusal};
+use headwater_core::replica::{Acks, DuplicateMatch, Order, Outcome, PipelinePosition, Rejection};
 use headwater_proto::internal::v1::{self, Empty};
 
 use super::Proto;
@@ -18,7 +18,7 @@ enumeration!(Acks => AppendAcks { None => None, Leader => Leader, All => All });
 
 message!(Order => StreamOrder { stream => stream, window => window, position => position });
 
-oneof!(DuplicateIf => DuplicateMatch in duplicate_match {
+oneof!(DuplicateMatch => DuplicateMatch in duplicate_match {
     SameBytes => Bytes(Empty {}),
     SameRecords { arrived_ms: timestamp_ms } => RecordsExceptTimestampMs(timestamp_ms),
     SameSequences => Sequences(Empty {}),
@@ -31,7 +31,7 @@ enumeration!(PipelinePosition => PipelinePosition {
     Resent => Resent,
 });
 
-oneof!(Result<Outcome, Refusal> => AppendResult in append_result {
+oneof!(Result<Outcome, Rejection> => AppendResult in append_result {
     Ok(success) => Success(success),
     Err(error) => Error(error),
 });
@@ -47,7 +47,7 @@ message!(headwater_log::AppendedBatch => AppendedBatch {
     append_time_ms => append_time_ms,
 });
 
-oneof!(Refusal => AppendError in append_error {
+oneof!(Rejection => AppendError in append_error {
     NotLeader => NotLeader(Empty {}),
     TooLarge { got: bytes, max: bytes_max } => TooLarge(TooLarge { bytes, bytes_max }),
     ControlBatch => ControlBatch(Empty {}),
@@ -67,7 +67,7 @@ oneof!(Refusal => AppendError in append_error {
     NotEnoughReplicas { in_sync, min: min_in_sync }
         => NotEnoughReplicas(NotEnoughReplicas { in_sync, min_in_sync }),
     StorageFull => StorageFull(Empty {}),
-    AboveHighWatermark { asked: offset, high_watermark }
+    AboveHighWatermark { requested: offset, high_watermark }
         => AboveHighWatermark(AboveHighWatermark { offset, high_watermark }),
     StorageFailed => StorageFailed(Empty {}),
     OutcomeUnknown => OutcomeUnknown(Empty {}),

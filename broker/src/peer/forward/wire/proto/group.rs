@@ -1,6 +1,6 @@
 //! The table for `forward_group.proto`.
 
-use headwater_core::group::{self, CommittedOffset, MemberId, Progress, Refusal, classic};
+use headwater_core::group::{self, CommittedOffset, MemberId, Progress, Rejection, classic};
 use headwater_log::PartitionKey;
 use headwater_proto::internal::v1::{self, Empty, EntryResults};
 
@@ -10,10 +10,10 @@ use crate::peer::forward::wire::DecodeError;
 
 oneof!(GroupQuestion => CoordinatorRequest in coordinator_request {
     Of(group, request) => Group(Group { group, request }),
-    List { namespace: namespace, after: after, max: limit } => List(List { namespace, after, limit }),
+    List { namespace, after, max: limit } => List(List { namespace, after, limit }),
 });
 
-oneof!(Result<group::Answer, Refusal> => CoordinatorResult in coordinator_result {
+oneof!(Result<group::Response, Rejection> => CoordinatorResult in coordinator_result {
     Ok(response) => Response(response),
     Err(error) => Error(error),
 });
@@ -22,16 +22,16 @@ oneof!(group::Request => GroupRequest in group_request {
     Join(join) => Join(join),
     Heartbeat(member) => Heartbeat(member),
     Leave(member) => Leave(member),
-    Commit { by: member, offsets: offsets } => Commit(Commit { member, offsets }),
-    FetchOffsets { partitions: partitions } => FetchOffsets(FetchOffsets { partitions }),
+    Commit { caller: member, offsets } => Commit(Commit { member, offsets }),
+    FetchOffsets { partitions } => FetchOffsets(FetchOffsets { partitions }),
     DeleteOffsets(partitions) => DeleteOffsets(partitions),
     Classic(request) => Classic(request),
     Describe => Describe(Empty {}),
     Delete => Delete(Empty {}),
 });
 
-oneof!(group::Answer => GroupResponse in group_response {
-    Joined { joined: join_epoch, assignment: assignment, kept: retained }
+oneof!(group::Response => GroupResponse in group_response {
+    Joined { join_epoch, assignment, retained }
         => Joined(Joined { join_epoch, assignment, retained }),
     Heartbeat(assignment) => Heartbeat(Heartbeat { assignment }),
     Done => Done(Empty {}),
@@ -42,7 +42,7 @@ oneof!(group::Answer => GroupResponse in group_response {
     Classic(response) => Classic(response),
 });
 
-oneof!(Result<(), Refusal> => EntryResult in entry_result {
+oneof!(Result<(), Rejection> => EntryResult in entry_result {
     Ok(success) => Success(success),
     Err(error) => Error(error),
 });
@@ -60,8 +60,8 @@ pair!((PartitionKey, Progress) => PartitionProgress { partition, progress });
 
 oneof!(Progress => GroupProgress in group_progress {
     Committed(offset) => Committed(offset),
-    Nowhere => NoOffset(Empty {}),
-    Added => NewPartition(Empty {}),
+    NoOffset => NoOffset(Empty {}),
+    NewPartition => NewPartition(Empty {}),
 });
 
 message!(group::Client => GroupClient { id => id, address => address });
@@ -82,22 +82,22 @@ message!(group::Join => ConsumerJoin {
 message!(group::Caller => ConsumerIdentity {
     member => member_id,
     instance => instance_id,
-    joined => join_epoch,
+    join_epoch => join_epoch,
     epoch => epoch,
 });
 
 message!(group::Assignment => ConsumerAssignment { epoch => epoch, partitions => partitions });
 
 oneof!(classic::Request => ClassicRequest in classic_request {
-    Join { join: join, new_id: new_member_id } => Join(Join { join, new_member_id }),
+    Join { join, new_id: new_member_id } => Join(Join { join, new_member_id }),
     Sync(sync) => Sync(sync),
     Heartbeat(member) => Heartbeat(member),
     Leave(members) => Leave(Leave { members }),
-    Commit { by: member, offsets: offsets } => Commit(Commit { member, offsets }),
+    Commit { caller: member, offsets } => Commit(Commit { member, offsets }),
 });
 
-oneof!(classic::Answer => ClassicResponse in classic_response {
-    IdGiven(member_id) => MemberIdRequired(member_id),
+oneof!(classic::Response => ClassicResponse in classic_response {
+    MemberIdRequired(member_id) => MemberIdRequired(member_id),
     Joined(joined) => Joined(joined),
     Synced(synced) => Synced(synced),
     Done => Done(Empty {}),
@@ -116,7 +116,7 @@ message!(classic::Join => ClassicJoin {
     protocol_type => protocol_type,
     protocols => protocols,
     subscription => subscription,
-    id_first => requires_known_member_id,
+    require_known_member_id => requires_known_member_id,
     can_skip_assignment => supports_skip_assignment,
 });
 
@@ -135,15 +135,15 @@ message!(classic::Joined => ClassicJoined {
 message!(classic::JoinedMember => ClassicMember { id => member_id, instance => instance_id, metadata => metadata });
 
 message!(classic::Sync => ClassicSync {
-    by => member,
+    caller => member,
     protocol_type => protocol_type,
     protocol => protocol,
     assignments => assignments,
 });
 
-pair!((MemberId, classic::Assigned) => ClassicMemberAssignment { member_id, assignment });
+pair!((MemberId, classic::MemberAssignment) => ClassicMemberAssignment { member_id, assignment });
 
-message!(classic::Assigned => ClassicAssignment { bytes => data, partitions => partitions });
+message!(classic::MemberAssignment => ClassicAssignment { bytes => data, partitions => partitions });
 
 message!(classic::Synced => ClassicSynced {
     protocol_type => protocol_type,
@@ -151,7 +151,7 @@ message!(classic::Synced => ClassicSynced {
     assignment => assignment,
 });
 
-oneof!(classic::Leaver => ClassicLeave in classic_leave {
+oneof!(classic::LeavingMember => ClassicLeave in classic_leave {
     Member { id: member_id, instance: instance_id } => Member(Member { member_id, instance_id }),
     Instance(instance_id) => InstanceId(instance_id),
 });
@@ -176,10 +176,10 @@ message!(group::GroupSummary => GroupSummary {
     assignor => assignor,
     members => member_count,
     empty_since_ms => empty_since_ms,
-    agreed => protocol,
+    classic_protocol => protocol,
 });
 
-message!(group::Agreed => SelectedProtocol { protocol_type => protocol_type, protocol => name });
+message!(group::ClassicProtocol => SelectedProtocol { protocol_type => protocol_type, protocol => name });
 
 message!(group::MemberDescription => MemberDescription {
     id => member_id,
@@ -194,39 +194,39 @@ message!(group::MemberDescription => MemberDescription {
     classic => classic,
 });
 
-message!(group::ClassicTexts => ClassicMemberData { metadata => metadata, assignment => assignment });
+message!(group::ClassicPayloads => ClassicMemberData { metadata => metadata, assignment => assignment });
 
-oneof!(Refusal => GroupError in group_error {
+oneof!(Rejection => GroupError in group_error {
     NotCoordinator => NotCoordinator(Empty {}),
     StorageFull => StorageFull(Empty {}),
-    UnknownMember { group: group, member: member_id } => UnknownMember(UnknownMember { group, member_id }),
+    UnknownMember { group, member: member_id } => UnknownMember(UnknownMember { group, member_id }),
     StaleConnection { member: member_id, joined: join_epoch, current: current_join_epoch }
         => StaleConnection(StaleConnection { member_id, join_epoch, current_join_epoch }),
     FencedInstance { instance: instance_id, current: current_member_id }
         => FencedInstance(FencedInstance { instance_id, current_member_id }),
-    StaleEpoch { topic: topic, partition: partition, epoch: epoch, since: assigned_epoch }
+    StaleEpoch { topic, partition, epoch, since: assigned_epoch }
         => StaleEpoch(StaleEpoch { topic, partition, epoch, assigned_epoch }),
-    NotAssigned { topic: topic, partition: partition, member: member_id }
+    NotAssigned { topic, partition, member: member_id }
         => NotAssigned(NotAssigned { topic, partition, member_id }),
-    UnknownPartition { partition: partition } => UnknownPartition(partition),
-    MetadataTooLong { bytes: bytes } => OffsetMetadataTooLarge(Size { bytes }),
-    Timeout { field: field, got_ms: timeout_ms, min_ms: min_ms, max_ms: max_ms }
+    UnknownPartition { partition } => UnknownPartition(partition),
+    MetadataTooLong { bytes } => OffsetMetadataTooLarge(Size { bytes }),
+    InvalidTimeout { field, got_ms: timeout_ms, min_ms, max_ms }
         => InvalidTimeout(InvalidTimeout { field, timeout_ms, min_ms, max_ms }),
-    GroupNotFound { group: group } => GroupNotFound(Group { group }),
-    GroupNotEmpty { group: group, members: member_count } => GroupNotEmpty(GroupNotEmpty { group, member_count }),
-    TopicSubscribed { group: group, topic: topic } => TopicSubscribed(TopicSubscribed { group, topic }),
-    OtherKind { group: group } => GroupTypeMismatch(Group { group }),
-    NoCommonProtocol { group: group, protocol_type: protocol_type, protocols: protocols }
+    GroupNotFound { group } => GroupNotFound(Group { group }),
+    GroupNotEmpty { group, members: member_count } => GroupNotEmpty(GroupNotEmpty { group, member_count }),
+    TopicSubscribed { group, topic } => TopicSubscribed(TopicSubscribed { group, topic }),
+    GroupKindMismatch { group } => GroupTypeMismatch(Group { group }),
+    NoCommonProtocol { group, protocol_type, protocols }
         => NoCommonProtocol(NoCommonProtocol { group, protocol_type, protocols }),
-    RebalanceInProgress { group: group } => RebalanceInProgress(Group { group }),
-    OtherGeneration { member: member_id, generation: generation, current: current_generation }
+    RebalanceInProgress { group } => RebalanceInProgress(Group { group }),
+    IllegalGeneration { member: member_id, generation, current: current_generation }
         => IllegalGeneration(IllegalGeneration { member_id, generation, current_generation }),
-    UnknownInstance { group: group, instance: instance_id } => UnknownInstance(UnknownInstance { group, instance_id }),
+    UnknownInstance { group, instance: instance_id } => UnknownInstance(UnknownInstance { group, instance_id }),
     NoProtocol => NoProtocol(Empty {}),
-    TooManyProtocols { count: count } => TooManyProtocols(TooManyProtocols { count }),
-    MemberTooLarge { bytes: bytes } => MemberMetadataTooLarge(Size { bytes }),
-    MetadataTooLarge { bytes: bytes } => GroupMetadataTooLarge(Size { bytes }),
-    AssignmentsTooLarge { bytes: bytes } => AssignmentsTooLarge(Size { bytes }),
-    TooManyMembers { group: group } => TooManyMembers(Group { group }),
-    TooManyGroups { bytes: bytes, bytes_max: bytes_max } => CoordinatorFull(CoordinatorFull { bytes, bytes_max }),
+    TooManyProtocols { count } => TooManyProtocols(TooManyProtocols { count }),
+    MemberTooLarge { bytes } => MemberMetadataTooLarge(Size { bytes }),
+    MetadataTooLarge { bytes } => GroupMetadataTooLarge(Size { bytes }),
+    AssignmentsTooLarge { bytes } => AssignmentsTooLarge(Size { bytes }),
+    TooManyMembers { group } => TooManyMembers(Group { group }),
+    TooManyGroups { bytes, bytes_max } => CoordinatorFull(CoordinatorFull { bytes, bytes_max }),
 });

@@ -176,7 +176,7 @@ scalars! {
     InstanceId => String: |it| it.as_str().into(), |it| checked("instance id", InstanceId::new(&it));
     TopicName => String: |it| it.as_str().into(), |it| checked("topic", TopicName::parse(&it, ""));
     TopicPattern => String: |it| it.as_str().into(),
-        |it| checked("pattern", TopicPattern::stored(&it).ok_or("it has no namespace"));
+        |it| checked("pattern", TopicPattern::from_stored(&it).ok_or("it has no namespace"));
 }
 
 fn checked<T>(name: &'static str, result: Result<T, impl ToString>) -> Result<T, DecodeError> {
@@ -207,7 +207,7 @@ impl Proto<v1::GroupSubscription> for Subscription {
     fn from_proto(proto: v1::GroupSubscription) -> Result<Self, DecodeError> {
         let topics = Proto::from_proto(proto.topics)?;
         let subscription = match Proto::from_proto(proto.pattern)? {
-            None => Subscription::of_topics(topics),
+            None => Subscription::from_topics(topics),
             pattern => Subscription::new(topics, pattern),
         };
         checked("subscription", subscription)

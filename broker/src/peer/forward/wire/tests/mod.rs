@@ -5,13 +5,13 @@ mod samples;
 use std::fmt::Debug;
 
 use headwater_core::group::{self, CommittedOffset};
-use headwater_core::replica::{Outcome, Refusal};
+use headwater_core::replica::{Outcome, Rejection};
 use headwater_proto::internal::v1;
 use prost::Message;
 
 use super::*;
 
-type AppendResult = Result<Outcome, Refusal>;
+type AppendResult = Result<Outcome, Rejection>;
 
 /// Sends each sample through protobuf's bytes and through JSON. `golden` has the JSON of one sample per line.
 fn check<P: Message + Default, T: Proto<P> + Legacy + Debug>(
@@ -84,7 +84,7 @@ fn values_that_cef6a7d_lacks_survive_both_encodings() {
     );
     check::<v1::AppendError, _>(
         || {
-            vec![Refusal::TimestampBehind {
+            vec![Rejection::TimestampBehind {
                 timestamp_ms: 1,
                 behind_ms_max: 2,
             }]

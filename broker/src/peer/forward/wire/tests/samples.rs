@@ -2,14 +2,14 @@
 
 use headwater_core::group::classic::{self, GenerationId};
 use headwater_core::group::{
-    self, Agreed, Assignment, Assignor, ClassicTexts, Client, CommittedOffset, GroupDescription,
-    GroupEpoch, GroupKey, GroupKind, GroupState, GroupSummary, InstanceId, MemberDescription,
-    MemberId, Progress, Subscription, TopicPattern,
+    self, Assignment, Assignor, ClassicPayloads, ClassicProtocol, Client, CommittedOffset,
+    GroupDescription, GroupEpoch, GroupKey, GroupKind, GroupState, GroupSummary, InstanceId,
+    MemberDescription, MemberId, Progress, Subscription, TopicPattern,
 };
 use headwater_core::ids::PartitionIdx;
 use headwater_core::names::TopicName;
 use headwater_core::replica::{
-    self, Acks, DuplicateIf, Order, OrderStream, Outcome, PipelinePosition,
+    self, Acks, DuplicateMatch, Order, OrderStream, Outcome, PipelinePosition,
 };
 use headwater_log::{AppendedBatch, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
@@ -26,8 +26,8 @@ pub(super) fn append_options() -> Vec<Terms> {
         pipeline: PipelinePosition::Unknown,
     };
     vec![
-        options(Acks::None, DuplicateIf::SameBytes),
-        options(Acks::Leader, DuplicateIf::SameRecords { arrived_ms: -1 }),
+        options(Acks::None, DuplicateMatch::SameBytes),
+        options(Acks::Leader, DuplicateMatch::SameRecords { arrived_ms: -1 }),
         Terms {
             expected_offset: Some(Offset::ZERO),
             order: Some(Order {
@@ -35,13 +35,13 @@ pub(super) fn append_options() -> Vec<Terms> {
                 window: 2,
                 position: 3,
             }),
-            ..options(Acks::All, DuplicateIf::SameSequences)
+            ..options(Acks::All, DuplicateMatch::SameSequences)
         },
     ]
 }
 
-pub(super) fn append_results() -> Vec<Result<Outcome, replica::Refusal>> {
-    use replica::Refusal;
+pub(super) fn append_results() -> Vec<Result<Outcome, replica::Rejection>> {
+    use replica::Rejection;
     let appended = AppendedBatch {
         base_offset: Offset::new(1),
         last_offset: Offset::new(2),
@@ -55,36 +55,36 @@ pub(super) fn append_results() -> Vec<Result<Outcome, replica::Refusal>> {
         Outcome::StartMoved(Offset::MAX),
     ];
     let errors = [
-        Refusal::NotLeader,
-        Refusal::TooLarge { got: 2, max: 1 },
-        Refusal::ControlBatch,
-        Refusal::Transactional,
-        Refusal::TimestampAhead {
+        Rejection::NotLeader,
+        Rejection::TooLarge { got: 2, max: 1 },
+        Rejection::ControlBatch,
+        Rejection::Transactional,
+        Rejection::TimestampAhead {
             timestamp_ms: 1,
             ahead_ms_max: 2,
         },
-        Refusal::OffsetMismatch {
+        Rejection::OffsetMismatch {
             expected: Offset::new(1),
             actual: Offset::new(2),
         },
-        Refusal::OrderBroken,
-        Refusal::Fenced { current_epoch: -1 },
-        Refusal::OutOfOrder {
+        Rejection::OrderBroken,
+        Rejection::Fenced { current_epoch: -1 },
+        Rejection::OutOfOrder {
             expected: 1,
             got: 2,
         },
-        Refusal::SequenceReused { base_sequence: 1 },
-        Refusal::UnknownProducer,
-        Refusal::TooManyProducers { max: 1 },
-        Refusal::TooManyUnacked { max: 1 },
-        Refusal::NotEnoughReplicas { in_sync: 1, min: 2 },
-        Refusal::StorageFull,
-        Refusal::AboveHighWatermark {
-            asked: Offset::new(2),
+        Rejection::SequenceReused { base_sequence: 1 },
+        Rejection::UnknownProducer,
+        Rejection::TooManyProducers { max: 1 },
+        Rejection::TooManyUnacked { max: 1 },
+        Rejection::NotEnoughReplicas { in_sync: 1, min: 2 },
+        Rejection::StorageFull,
+        Rejection::AboveHighWatermark {
+            requested: Offset::new(2),
             high_watermark: Offset::new(1),
         },
-        Refusal::StorageFailed,
-        Refusal::OutcomeUnknown,
+        Rejection::StorageFailed,
+        Rejection::OutcomeUnknown,
     ];
     successes
         .map(Ok)
@@ -98,7 +98,7 @@ pub(super) fn group_requests() -> Vec<GroupQuestion> {
     let caller = || group::Caller {
         member: member("m"),
         instance: Some(instance()),
-        joined: GroupEpoch(1),
+        join_epoch: GroupEpoch(1),
         epoch: GroupEpoch(2),
     };
     let join = |instance, assignor| {
@@ -120,11 +120,11 @@ pub(super) fn group_requests() -> Vec<GroupQuestion> {
         Request::Heartbeat(caller()),
         Request::Leave(caller()),
         Request::Commit {
-            by: Some(caller()),
+            caller: Some(caller()),
             offsets: offsets(),
         },
         Request::Commit {
-            by: None,
+            caller: None,
             offsets: Vec::new(),
         },
         Request::FetchOffsets { partitions: None },
@@ -159,7 +159,7 @@ pub(super) fn group_requests() -> Vec<GroupQuestion> {
 }
 
 fn classic_requests() -> Vec<classic::Request> {
-    use classic::{Leaver, Request};
+    use classic::{LeavingMember, Request};
     let caller = || classic::Caller {
         member: member("m"),
         instance: Some(instance()),
@@ -176,19 +176,19 @@ fn classic_requests() -> Vec<classic::Request> {
             name: "range".into(),
             metadata: METADATA.into(),
         }],
-        subscription: Subscription::of_topics(vec![topic()]).unwrap(),
-        id_first: true,
+        subscription: Subscription::from_topics(vec![topic()]).unwrap(),
+        require_known_member_id: true,
         can_skip_assignment: false,
     };
     let new = classic::Join {
         member: None,
         instance: None,
-        subscription: Subscription::of_topics(Vec::new()).unwrap(),
-        id_first: false,
+        subscription: Subscription::from_topics(Vec::new()).unwrap(),
+        require_known_member_id: false,
         can_skip_assignment: true,
         ..known.clone()
     };
-    let assigned = classic::Assigned {
+    let assigned = classic::MemberAssignment {
         bytes: ASSIGNMENT.into(),
         partitions: vec![partition(1)],
     };
@@ -200,39 +200,39 @@ fn classic_requests() -> Vec<classic::Request> {
         join(known),
         join(new),
         Request::Sync(Box::new(classic::Sync {
-            by: caller(),
+            caller: caller(),
             protocol_type: Some("consumer".into()),
             protocol: Some("range".into()),
             assignments: vec![(member("other"), assigned)],
         })),
         Request::Sync(Box::new(classic::Sync {
-            by: caller(),
+            caller: caller(),
             protocol_type: None,
             protocol: Some(String::new()),
             assignments: Vec::new(),
         })),
         Request::Heartbeat(caller()),
         Request::Leave(vec![
-            Leaver::Member {
+            LeavingMember::Member {
                 id: member("m"),
                 instance: Some(instance()),
             },
-            Leaver::Instance(instance()),
+            LeavingMember::Instance(instance()),
         ]),
         Request::Commit {
-            by: caller(),
+            caller: caller(),
             offsets: offsets(),
         },
     ]
 }
 
-pub(super) fn group_results() -> Vec<Result<group::Answer, group::Refusal>> {
-    use group::Answer;
+pub(super) fn group_results() -> Vec<Result<group::Response, group::Rejection>> {
+    use group::Response;
     let assignment = || Assignment {
         epoch: GroupEpoch(2),
         partitions: vec![partition(1), partition(2)],
     };
-    let entries = || vec![Ok(()), Err(group::Refusal::StorageFull)];
+    let entries = || vec![Ok(()), Err(group::Rejection::StorageFull)];
     let (committed_partition, committed) = offsets().remove(0);
     let states = [
         GroupState::Empty,
@@ -241,24 +241,24 @@ pub(super) fn group_results() -> Vec<Result<group::Answer, group::Refusal>> {
         GroupState::Preparing,
     ];
     let responses = [
-        Answer::Joined {
-            joined: GroupEpoch(1),
+        Response::Joined {
+            join_epoch: GroupEpoch(1),
             assignment: assignment(),
-            kept: vec![partition(2)],
+            retained: vec![partition(2)],
         },
-        Answer::Heartbeat(None),
-        Answer::Heartbeat(Some(assignment())),
-        Answer::Done,
-        Answer::Partitions(entries()),
-        Answer::Offsets(vec![
+        Response::Heartbeat(None),
+        Response::Heartbeat(Some(assignment())),
+        Response::Done,
+        Response::Partitions(entries()),
+        Response::Offsets(vec![
             (committed_partition, Progress::Committed(committed)),
-            (partition(2), Progress::Nowhere),
-            (partition(3), Progress::Added),
+            (partition(2), Progress::NoOffset),
+            (partition(3), Progress::NewPartition),
         ]),
-        Answer::Group(Box::new(classic_group())),
-        Answer::Groups(states.map(consumer_group).into()),
-        Answer::Classic(classic::Answer::IdGiven(member("m"))),
-        Answer::Classic(classic::Answer::Joined(Box::new(classic::Joined {
+        Response::Group(Box::new(classic_group())),
+        Response::Groups(states.map(consumer_group).into()),
+        Response::Classic(classic::Response::MemberIdRequired(member("m"))),
+        Response::Classic(classic::Response::Joined(Box::new(classic::Joined {
             member: member("m"),
             generation: GenerationId(1),
             protocol_type: "consumer".into(),
@@ -271,14 +271,14 @@ pub(super) fn group_results() -> Vec<Result<group::Answer, group::Refusal>> {
                 metadata: METADATA.into(),
             }],
         }))),
-        Answer::Classic(classic::Answer::Synced(classic::Synced {
+        Response::Classic(classic::Response::Synced(classic::Synced {
             protocol_type: "consumer".into(),
             protocol: "range".into(),
             assignment: ASSIGNMENT.into(),
         })),
-        Answer::Classic(classic::Answer::Done),
-        Answer::Classic(classic::Answer::Left(entries())),
-        Answer::Classic(classic::Answer::Committed(entries())),
+        Response::Classic(classic::Response::Done),
+        Response::Classic(classic::Response::Left(entries())),
+        Response::Classic(classic::Response::Committed(entries())),
     ];
     responses
         .map(Ok)
@@ -297,7 +297,7 @@ fn consumer_group(state: GroupState) -> GroupDescription {
             assignor: Assignor::Sticky,
             members: 2,
             empty_since_ms: Some(3),
-            agreed: None,
+            classic_protocol: None,
         },
         members: Vec::new(),
         offsets: Vec::new(),
@@ -309,7 +309,7 @@ fn classic_group() -> GroupDescription {
         summary: GroupSummary {
             kind: GroupKind::Classic,
             empty_since_ms: None,
-            agreed: Some(Agreed {
+            classic_protocol: Some(ClassicProtocol {
                 protocol_type: "consumer".into(),
                 protocol: "range".into(),
             }),
@@ -325,7 +325,7 @@ fn classic_group() -> GroupDescription {
             epoch: GroupEpoch(3),
             assigned: vec![partition(1)],
             revoking: vec![partition(2)],
-            classic: Some(ClassicTexts {
+            classic: Some(ClassicPayloads {
                 metadata: METADATA.into(),
                 assignment: ASSIGNMENT.into(),
             }),
@@ -334,77 +334,77 @@ fn classic_group() -> GroupDescription {
     }
 }
 
-fn group_errors() -> Vec<group::Refusal> {
-    use group::Refusal;
+fn group_errors() -> Vec<group::Rejection> {
+    use group::Rejection;
     vec![
-        Refusal::NotCoordinator,
-        Refusal::StorageFull,
-        Refusal::UnknownMember {
+        Rejection::NotCoordinator,
+        Rejection::StorageFull,
+        Rejection::UnknownMember {
             group: key(),
             member: member("m"),
         },
-        Refusal::StaleConnection {
+        Rejection::StaleConnection {
             member: member("m"),
             joined: GroupEpoch(1),
             current: GroupEpoch(2),
         },
-        Refusal::FencedInstance {
+        Rejection::FencedInstance {
             instance: instance(),
             current: member("m"),
         },
-        Refusal::StaleEpoch {
+        Rejection::StaleEpoch {
             topic: topic(),
             partition: PartitionIdx(1),
             epoch: GroupEpoch(2),
             since: GroupEpoch(3),
         },
-        Refusal::NotAssigned {
+        Rejection::NotAssigned {
             topic: topic(),
             partition: PartitionIdx(1),
             member: member("m"),
         },
-        Refusal::UnknownPartition {
+        Rejection::UnknownPartition {
             partition: partition(1),
         },
-        Refusal::MetadataTooLong { bytes: 1 },
-        Refusal::Timeout {
+        Rejection::MetadataTooLong { bytes: 1 },
+        Rejection::InvalidTimeout {
             field: "session_timeout_ms".into(),
             got_ms: 1,
             min_ms: 2,
             max_ms: 3,
         },
-        Refusal::GroupNotFound { group: key() },
-        Refusal::GroupNotEmpty {
+        Rejection::GroupNotFound { group: key() },
+        Rejection::GroupNotEmpty {
             group: key(),
             members: 1,
         },
-        Refusal::TopicSubscribed {
+        Rejection::TopicSubscribed {
             group: key(),
             topic: topic(),
         },
-        Refusal::OtherKind { group: key() },
-        Refusal::NoCommonProtocol {
+        Rejection::GroupKindMismatch { group: key() },
+        Rejection::NoCommonProtocol {
             group: key(),
             protocol_type: "consumer".into(),
             protocols: vec!["range".into()],
         },
-        Refusal::RebalanceInProgress { group: key() },
-        Refusal::OtherGeneration {
+        Rejection::RebalanceInProgress { group: key() },
+        Rejection::IllegalGeneration {
             member: member("m"),
             generation: GenerationId(1),
             current: GenerationId(2),
         },
-        Refusal::UnknownInstance {
+        Rejection::UnknownInstance {
             group: key(),
             instance: instance(),
         },
-        Refusal::NoProtocol,
-        Refusal::TooManyProtocols { count: 1 },
-        Refusal::MemberTooLarge { bytes: 1 },
-        Refusal::MetadataTooLarge { bytes: 1 },
-        Refusal::AssignmentsTooLarge { bytes: 1 },
-        Refusal::TooManyMembers { group: key() },
-        Refusal::TooManyGroups {
+        Rejection::NoProtocol,
+        Rejection::TooManyProtocols { count: 1 },
+        Rejection::MemberTooLarge { bytes: 1 },
+        Rejection::MetadataTooLarge { bytes: 1 },
+        Rejection::AssignmentsTooLarge { bytes: 1 },
+        Rejection::TooManyMembers { group: key() },
+        Rejection::TooManyGroups {
             bytes: 2,
             bytes_max: 1,
         },

@@ -10,25 +10,25 @@ use crate::quorum::entry::Entry;
 impl Quorum {
     /// Becomes a follower of `from` if its term is current, and returns whether it did. A stale
     /// leader is sent the current term.
-    pub(super) fn is_led_by(&mut self, context: &Context, from: BrokerId, term: u64) -> bool {
-        let present = self.ballot.term();
-        if term < present {
-            self.answer(context, from, self.committed, true);
+    pub(super) fn accept_leader(&mut self, context: &Context, from: BrokerId, term: u64) -> bool {
+        let current = self.hard_state.term();
+        if term < current {
+            self.send_append_response(context, from, self.committed, true);
             return false;
         }
-        if term > present {
-            self.enter(context, term);
+        if term > current {
+            self.enter_term(context, term);
         } else if matches!(self.role, Role::Leader(_)) {
             tracing::error!(%from, term, "two brokers lead the quorum under one term");
             return false;
         }
-        self.follow(Some(from));
-        self.calm(context);
+        self.become_follower(Some(from));
+        self.reset_election_timer(context);
         true
     }
 
     /// Handles AppendEntries: appends the entries after `previous`.
-    pub(super) fn append(
+    pub(super) fn handle_append(
         &mut self,
         context: &Context,
         from: BrokerId,
@@ -38,45 +38,47 @@ impl Quorum {
     ) -> Result<(), MetadataError> {
         // Entries in the snapshot are committed, so they match the leader's.
         let start = self.log.start();
-        let held = start.index.saturating_sub(previous.index);
-        let previous = if held > 0 { start } else { previous };
+        let in_snapshot = start.index.saturating_sub(previous.index);
+        let previous = if in_snapshot > 0 { start } else { previous };
         if self.log.position(previous.index) != Some(previous) {
-            self.answer(context, from, self.committed, true);
+            self.send_append_response(context, from, self.committed, true);
             return Ok(());
         }
-        let held = usize::try_from(held).unwrap_or(usize::MAX);
-        let entries: Vec<Entry> = entries.into_iter().skip(held).collect();
+        let in_snapshot = usize::try_from(in_snapshot).unwrap_or(usize::MAX);
+        let entries: Vec<Entry> = entries.into_iter().skip(in_snapshot).collect();
         let last = previous.index + entries.len() as u64;
-        if let Some(parting) = self.log.parting(previous, &entries)
-            && parting <= self.committed
+        if let Some(conflict) = self.log.find_conflict(previous, &entries)
+            && conflict <= self.committed
         {
             return Err(unreadable(
                 "the leader's log conflicts with a committed entry",
             ));
         }
-        if !self.log.take_from(previous, entries)? {
+        if !self.log.append_from_leader(previous, entries)? {
             tracing::error!(%from, "entries of the quorum's leader do not continue this broker's log");
-            self.answer(context, from, self.committed, true);
+            self.send_append_response(context, from, self.committed, true);
             return Ok(());
         }
         self.committed = self.committed.max(committed.min(last));
         // A leader's commit index is only current once it has committed an entry of its own term.
         let newest = self.log.position(committed.min(last));
-        if committed <= last && newest.is_some_and(|at| at.term == self.ballot.term()) {
-            let asked_ms = self.contacts.get(&from).and_then(Contact::echo_ms);
-            self.followed_ms = self.followed_ms.max(asked_ms);
+        if committed <= last
+            && newest.is_some_and(|position| position.term == self.hard_state.term())
+        {
+            let echo_ms = self.contacts.get(&from).and_then(Contact::echo_ms);
+            self.caught_up_ms = self.caught_up_ms.max(echo_ms);
         }
-        self.answer(context, from, last, false);
+        self.send_append_response(context, from, last, false);
         Ok(())
     }
 
     pub(super) fn is_foreign(&self, image: &Image) -> bool {
         let id = |image: &Image| image.cluster().map(|cluster| cluster.id);
-        id(&self.image).is_some_and(|own| Some(own) != id(image))
+        id(&self.image).is_some_and(|local| Some(local) != id(image))
     }
 
     /// Handles InstallSnapshot.
-    pub(super) fn install(
+    pub(super) fn handle_install_snapshot(
         &mut self,
         context: &Context,
         from: BrokerId,
@@ -94,16 +96,30 @@ impl Quorum {
             self.applied = last.index;
             self.committed = last.index;
         }
-        self.answer(context, from, self.committed, false);
+        self.send_append_response(context, from, self.committed, false);
         Ok(())
     }
 
-    fn answer(&mut self, context: &Context, to: BrokerId, has: u64, is_refused: bool) {
-        let has = match self.rejoin {
-            Some(_) => has.min(self.committed),
-            None => has,
+    fn send_append_response(
+        &mut self,
+        context: &Context,
+        to: BrokerId,
+        match_index: u64,
+        is_rejected: bool,
+    ) {
+        let match_index = match self.rejoin {
+            Some(_) => match_index.min(self.committed),
+            None => match_index,
         };
-        let term = self.ballot.term();
-        self.send(context, to, term, Body::Appended { has, is_refused });
+        let term = self.hard_state.term();
+        self.send(
+            context,
+            to,
+            term,
+            Body::AppendResponse {
+                match_index,
+                is_rejected,
+            },
+        );
     }
 }

@@ -15,9 +15,9 @@ use crate::names::TopicName;
 use crate::reason::Reason;
 
 /// The reason a request was rejected. Nothing was changed, except possibly after
-/// [`Refusal::NotCoordinator`].
+/// [`Rejection::NotCoordinator`].
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum Refusal {
+pub enum Rejection {
     /// Another broker coordinates the group, or the coordinator is still loading.
     #[error("this broker is not the group's coordinator; look up the coordinator and retry")]
     NotCoordinator,
@@ -87,7 +87,7 @@ pub enum Refusal {
     )]
     MetadataTooLong { bytes: usize },
     #[error("{field} is {got_ms}, out of range; choose {min_ms} to {max_ms}")]
-    Timeout {
+    InvalidTimeout {
         field: Cow<'static, str>,
         got_ms: u32,
         min_ms: u32,
@@ -108,7 +108,7 @@ pub enum Refusal {
         "group {group:?} uses another protocol: Kafka clients and gRPC clients cannot share a \
          group; stop its members first, or choose another group"
     )]
-    OtherKind { group: GroupKey },
+    GroupKindMismatch { group: GroupKey },
     /// The members of a classic group share no assignment protocol.
     #[error(
         "the members of group {group:?} use protocol type {protocol_type:?} and have none of \
@@ -129,7 +129,7 @@ pub enum Refusal {
     #[error(
         "member {member:?} sent generation {}, the current one is {}; join again", generation.0, current.0
     )]
-    OtherGeneration {
+    IllegalGeneration {
         member: MemberId,
         /// The generation in the request.
         generation: GenerationId,
@@ -183,51 +183,51 @@ pub enum Refusal {
     TooManyGroups { bytes: usize, bytes_max: usize },
 }
 
-impl Refusal {
+impl Rejection {
     /// Returns the stable error reason.
     pub fn reason(&self) -> Reason {
         match self {
-            Refusal::NotCoordinator => Reason::NotCoordinator,
-            Refusal::StorageFull => Reason::StorageFull,
-            Refusal::UnknownMember { .. } | Refusal::UnknownInstance { .. } => {
+            Rejection::NotCoordinator => Reason::NotCoordinator,
+            Rejection::StorageFull => Reason::StorageFull,
+            Rejection::UnknownMember { .. } | Rejection::UnknownInstance { .. } => {
                 Reason::UnknownMember
             }
-            Refusal::OtherKind { .. } | Refusal::NoCommonProtocol { .. } => {
+            Rejection::GroupKindMismatch { .. } | Rejection::NoCommonProtocol { .. } => {
                 Reason::GroupProtocolMismatch
             }
-            Refusal::RebalanceInProgress { .. } => Reason::RebalanceInProgress,
-            Refusal::OtherGeneration { .. } => Reason::StaleGeneration,
-            Refusal::StaleConnection { .. } | Refusal::FencedInstance { .. } => {
+            Rejection::RebalanceInProgress { .. } => Reason::RebalanceInProgress,
+            Rejection::IllegalGeneration { .. } => Reason::StaleGeneration,
+            Rejection::StaleConnection { .. } | Rejection::FencedInstance { .. } => {
                 Reason::MemberReplaced
             }
-            Refusal::StaleEpoch { .. } => Reason::StaleAssignment,
-            Refusal::NotAssigned { .. } => Reason::NotAssigned,
-            Refusal::UnknownPartition { .. } => Reason::PartitionNotFound,
-            Refusal::MetadataTooLong { .. }
-            | Refusal::Timeout { .. }
-            | Refusal::NoProtocol
-            | Refusal::TooManyProtocols { .. }
-            | Refusal::MemberTooLarge { .. } => Reason::InvalidField,
-            Refusal::GroupNotFound { .. } => Reason::GroupNotFound,
-            Refusal::GroupNotEmpty { .. } => Reason::GroupNotEmpty,
-            Refusal::TopicSubscribed { .. } => Reason::TopicSubscribed,
-            Refusal::TooManyMembers { .. }
-            | Refusal::TooManyGroups { .. }
-            | Refusal::MetadataTooLarge { .. }
-            | Refusal::AssignmentsTooLarge { .. } => Reason::LimitExceeded,
+            Rejection::StaleEpoch { .. } => Reason::StaleAssignment,
+            Rejection::NotAssigned { .. } => Reason::NotAssigned,
+            Rejection::UnknownPartition { .. } => Reason::PartitionNotFound,
+            Rejection::MetadataTooLong { .. }
+            | Rejection::InvalidTimeout { .. }
+            | Rejection::NoProtocol
+            | Rejection::TooManyProtocols { .. }
+            | Rejection::MemberTooLarge { .. } => Reason::InvalidField,
+            Rejection::GroupNotFound { .. } => Reason::GroupNotFound,
+            Rejection::GroupNotEmpty { .. } => Reason::GroupNotEmpty,
+            Rejection::TopicSubscribed { .. } => Reason::TopicSubscribed,
+            Rejection::TooManyMembers { .. }
+            | Rejection::TooManyGroups { .. }
+            | Rejection::MetadataTooLarge { .. }
+            | Rejection::AssignmentsTooLarge { .. } => Reason::LimitExceeded,
         }
     }
 
     /// Returns the invalid field, if any.
     pub fn field(&self) -> Option<&str> {
         match self {
-            Refusal::MetadataTooLong { .. } => Some("metadata"),
-            Refusal::Timeout { field, .. } => Some(field),
-            Refusal::NoProtocol
-            | Refusal::TooManyProtocols { .. }
-            | Refusal::MemberTooLarge { .. }
-            | Refusal::MetadataTooLarge { .. } => Some("protocols"),
-            Refusal::AssignmentsTooLarge { .. } => Some("assignments"),
+            Rejection::MetadataTooLong { .. } => Some("metadata"),
+            Rejection::InvalidTimeout { field, .. } => Some(field),
+            Rejection::NoProtocol
+            | Rejection::TooManyProtocols { .. }
+            | Rejection::MemberTooLarge { .. }
+            | Rejection::MetadataTooLarge { .. } => Some("protocols"),
+            Rejection::AssignmentsTooLarge { .. } => Some("assignments"),
             _ => None,
         }
     }

@@ -12,33 +12,33 @@ pub(super) const FILE: &str = "metadata/vote";
 
 /// The current term and this broker's vote in it. The file reuses the sync mark's format, with the
 /// term as generation and the candidate as end.
-pub(super) struct Ballot {
+pub(super) struct HardState {
     file: MarkFile,
     term: u64,
-    candidate: Option<BrokerId>,
+    voted_for: Option<BrokerId>,
 }
 
-impl Ballot {
+impl HardState {
     /// Creates the file at term 0, in which no broker campaigns.
-    pub(super) fn create(disk: &dyn Disk) -> Result<Ballot, MetadataError> {
-        Ballot::create_in_term(disk, 0)
+    pub(super) fn create(disk: &dyn Disk) -> Result<HardState, MetadataError> {
+        HardState::create_in_term(disk, 0)
     }
 
-    pub(super) fn create_in_term(disk: &dyn Disk, term: u64) -> Result<Ballot, MetadataError> {
+    pub(super) fn create_in_term(disk: &dyn Disk, term: u64) -> Result<HardState, MetadataError> {
         let dir = Path::new("metadata");
-        let made = disk.create_dir_all(dir);
-        made.map_err(MetadataError::io("create", dir))?;
+        let created = disk.create_dir_all(dir);
+        created.map_err(MetadataError::io("create", dir))?;
         let (mut file, _) = MarkFile::open(disk, Path::new(FILE))?;
         file.write_both(term, 0)?;
-        Ok(Ballot {
+        Ok(HardState {
             file,
             term,
-            candidate: None,
+            voted_for: None,
         })
     }
 
     /// Reads the persisted term and vote.
-    pub(super) fn open(disk: &dyn Disk) -> Result<Ballot, MetadataError> {
+    pub(super) fn open(disk: &dyn Disk) -> Result<HardState, MetadataError> {
         let (mut file, state) = MarkFile::open(disk, Path::new(FILE))?;
         match state {
             MarkState::None => Err(damaged(FILE, 0, "neither slot of the vote can be read")),
@@ -46,10 +46,10 @@ impl Ballot {
                 // A vote is sent only once both slots hold it. A crash may have left them different.
                 file.write_both(mark.generation, mark.end)?;
                 let candidate = u32::try_from(mark.end).unwrap_or(0);
-                Ok(Ballot {
+                Ok(HardState {
                     file,
                     term: mark.generation,
-                    candidate: Some(BrokerId(candidate)).filter(|id| id.0 > 0),
+                    voted_for: Some(BrokerId(candidate)).filter(|id| id.0 > 0),
                 })
             }
         }
@@ -60,20 +60,20 @@ impl Ballot {
     }
 
     /// Advances to a later term and clears the vote.
-    pub(super) fn enter(&mut self, term: u64) {
+    pub(super) fn enter_term(&mut self, term: u64) {
         assert!(term > self.term, "terms only rise");
         self.term = term;
-        self.candidate = None;
+        self.voted_for = None;
     }
 
     /// Votes for `candidate`. Returns `false` if this term's vote went to another broker.
-    pub(super) fn give(&mut self, candidate: BrokerId) -> bool {
-        *self.candidate.get_or_insert(candidate) == candidate
+    pub(super) fn try_vote(&mut self, candidate: BrokerId) -> bool {
+        *self.voted_for.get_or_insert(candidate) == candidate
     }
 
     /// Persists the term and vote if they changed.
     pub(super) fn save(&mut self) -> Result<(), MetadataError> {
-        let candidate = self.candidate.map_or(0, |candidate| candidate.0.into());
+        let candidate = self.voted_for.map_or(0, |candidate| candidate.0.into());
         let saved = self.file.mark();
         if (saved.generation, saved.end) == (self.term, candidate) {
             return Ok(());

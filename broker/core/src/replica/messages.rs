@@ -41,7 +41,7 @@ pub enum Acks {
 /// The rule for recognizing a batch with a known sequence as a retry. A batch that does not match
 /// is rejected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum DuplicateIf {
+pub enum DuplicateMatch {
     /// The bytes are identical.
     SameBytes,
     /// The records are identical, except for timestamps that the broker filled in when it built the
@@ -66,7 +66,7 @@ pub struct Append {
     /// Position in a produce stream.
     pub order: Option<Order>,
     /// The rule for recognizing an idempotent producer's retry.
-    pub duplicate_if: DuplicateIf,
+    pub duplicate_match: DuplicateMatch,
     /// Decides whether an unknown producer may resume with this batch.
     pub pipeline: PipelinePosition,
 }
@@ -78,8 +78,8 @@ pub enum Input {
     Append(Append),
     /// A produce stream has ended, so its ordering state can be dropped.
     StreamClosed(OrderStream),
-    /// An [`Output::BeginEpoch`] is durable.
-    EpochBegun(LeaderEpoch),
+    /// An [`Output::StartEpoch`] is durable.
+    EpochStarted(LeaderEpoch),
     /// A sync job has finished: the log is durable below this offset.
     Synced(Offset),
     /// This broker leads the partition. Repeated within a leader epoch when the partition epoch or
@@ -110,7 +110,7 @@ pub enum Input {
     },
     /// A follower has sent a fetch to this leader.
     Fetched {
-        by: Peer,
+        follower: Peer,
         /// The requested position and the follower's progress.
         fetch: Fetch,
     },
@@ -136,7 +136,7 @@ pub enum Input {
         /// Offset after the last one in the tier.
         end: Offset,
         /// Delete local copies immediately, because the tier is on the same disk.
-        eager: bool,
+        eager_local_deletion: bool,
     },
     /// Total retention across the local disk and the tier, as decided by the tier's planner.
     /// Ignored beyond the high watermark, and by non-leaders.
@@ -152,7 +152,7 @@ pub enum Input {
 
 /// The time and broker state for one step.
 #[derive(Clone, Copy, Debug)]
-pub struct TurnContext {
+pub struct StepContext {
     /// Both clocks, read once.
     pub now: Now,
     /// The disk guard rejects new records.
@@ -161,8 +161,8 @@ pub struct TurnContext {
     pub wall_clock_suspect: bool,
     /// The broker's lease from the quorum has expired, so other brokers may have taken over its
     /// leaderships.
-    pub cut_off: bool,
-    /// The quorum's last confirmation is recent enough for `acks=all` appends despite `cut_off`.
+    pub lease_expired: bool,
+    /// The quorum's last confirmation is recent enough for `acks=all` appends despite `lease_expired`.
     pub within_grace: bool,
 }
 
@@ -175,23 +175,23 @@ pub struct ProposedInSync {
     pub partition_epoch: u32,
     /// The ISR members other than the leader.
     pub in_sync: Vec<Peer>,
-    /// See [`crate::metadata::InSyncChange::resigns_for`].
-    pub resigns_for: Option<Peer>,
+    /// See [`crate::metadata::InSyncChange::resign_in_favor_of`].
+    pub resign_in_favor_of: Option<Peer>,
 }
 
 /// An output of a replica step.
 pub enum Output {
     /// The response to a request.
-    Complete(Ticket, Result<Outcome, Refusal>),
+    Complete(Ticket, Result<Outcome, Rejection>),
     /// Take and run a sync job soon: a request is waiting, or the background sync is due.
     NeedSync,
-    /// Run this job, then report [`Input::EpochBegun`].
-    BeginEpoch(EpochJob),
+    /// Run this job, then report [`Input::EpochStarted`].
+    StartEpoch(EpochJob),
     /// The log start or the local start has moved. Run this job, then report [`Input::StartMoved`].
     MoveStart(StartJob),
     /// Offsets or leadership have changed: publish a new view to readers. Precedes all responses of
     /// the same step.
-    Published,
+    Publish,
     /// Segments are waiting to be unlinked, see `Replica::reclaim`.
     NeedReclaim,
     /// Send this fetch to the leader, and repeat it until the next one replaces it.
@@ -218,9 +218,9 @@ pub enum Outcome {
 }
 
 /// The reason a request was rejected. Nothing was changed, except possibly after
-/// [`Refusal::OutcomeUnknown`].
+/// [`Rejection::OutcomeUnknown`].
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub enum Refusal {
+pub enum Rejection {
     /// This broker is not the partition's leader.
     #[error("this broker does not lead the partition")]
     NotLeader,
@@ -307,7 +307,7 @@ pub enum Refusal {
     /// A delete-records request is beyond the high watermark.
     #[error("offset {requested} is above the high watermark {high_watermark}")]
     AboveHighWatermark {
-        asked: Offset,
+        requested: Offset,
         high_watermark: Offset,
     },
     /// The data directory failed before anything was written.

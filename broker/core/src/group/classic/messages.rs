@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use headwater_log::PartitionKey;
 
-use crate::group::effect::Refusal;
 use crate::group::key::{GroupEpoch, InstanceId, MemberId};
+use crate::group::messages::Rejection;
 use crate::group::state::{Client, CommittedOffset};
 use crate::group::subscription::Subscription;
 
@@ -21,7 +21,7 @@ impl From<GroupEpoch> for GenerationId {
 /// A request from a member of a classic group.
 #[derive(Clone, Debug)]
 pub enum Request {
-    /// Joins or rejoins the group. The [`Answer::Joined`] response is sent once all members have
+    /// Joins or rejoins the group. The [`Response::Joined`] response is sent once all members have
     /// joined, which may take minutes.
     Join {
         join: Box<Join>,
@@ -29,15 +29,15 @@ pub enum Request {
         new_id: MemberId,
     },
     /// Fetches the member's assignment. The leader also submits all assignments. The
-    /// [`Answer::Synced`] response is sent once the leader has done so.
+    /// [`Response::Synced`] response is sent once the leader has done so.
     Sync(Box<Sync>),
-    /// The response is [`Answer::Done`].
+    /// The response is [`Response::Done`].
     Heartbeat(Caller),
-    /// Removes members from the group. The response is [`Answer::Left`].
-    Leave(Vec<Leaver>),
-    /// Commits offsets. The response is [`Answer::Committed`].
+    /// Removes members from the group. The response is [`Response::Left`].
+    Leave(Vec<LeavingMember>),
+    /// Commits offsets. The response is [`Response::Committed`].
     Commit {
-        by: Caller,
+        caller: Caller,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
     },
 }
@@ -64,7 +64,7 @@ pub struct Join {
     pub subscription: Subscription,
     /// A new dynamic member first receives an id and must rejoin with it. A client that misses its
     /// first response thus leaves no orphaned member behind.
-    pub id_first: bool,
+    pub require_known_member_id: bool,
     /// Whether the client understands [`Joined::skip_assignment`].
     pub can_skip_assignment: bool,
 }
@@ -90,18 +90,18 @@ pub struct Caller {
 /// See [`Request::Sync`].
 #[derive(Clone, Debug)]
 pub struct Sync {
-    pub by: Caller,
+    pub caller: Caller,
     /// The [`Joined::protocol_type`] that the member expects.
     pub protocol_type: Option<String>,
     /// The [`Joined::protocol`] that the member expects.
     pub protocol: Option<String>,
     /// The assignments of all members. Only the leader sets this.
-    pub assignments: Vec<(MemberId, Assigned)>,
+    pub assignments: Vec<(MemberId, MemberAssignment)>,
 }
 
 /// The assignment of one member.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct Assigned {
+pub struct MemberAssignment {
     /// Opaque bytes from the leader.
     pub bytes: Bytes,
     /// The partitions in `bytes`, as far as they could be decoded.
@@ -110,7 +110,7 @@ pub struct Assigned {
 
 /// Identifies a member to remove from the group.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Leaver {
+pub enum LeavingMember {
     /// The member itself is leaving.
     Member {
         id: MemberId,
@@ -123,16 +123,16 @@ pub enum Leaver {
 
 /// A response to a member of a classic group.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Answer {
+pub enum Response {
     /// The member must rejoin with this id.
-    IdGiven(MemberId),
+    MemberIdRequired(MemberId),
     Joined(Box<Joined>),
     Synced(Synced),
     Done,
     /// One result per leaving member, in request order.
-    Left(Vec<Result<(), Refusal>>),
+    Left(Vec<Result<(), Rejection>>),
     /// One result per partition, in request order.
-    Committed(Vec<Result<(), Refusal>>),
+    Committed(Vec<Result<(), Rejection>>),
 }
 
 /// The response to a successful join.

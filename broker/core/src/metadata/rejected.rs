@@ -3,11 +3,11 @@
 use super::topic_config::ConfigError;
 use crate::ids::{BrokerEpoch, BrokerId, ClusterId, Revision, StorageId, TopicId};
 use crate::names::TopicName;
-use crate::reason::{Facts, Reason};
+use crate::reason::{ErrorDetails, Reason};
 
 /// The reason a command was rejected. A rejected command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub enum Refused {
+pub enum Rejected {
     /// The cluster has not been formed.
     #[error("the cluster has not been formed yet; form it and try again")]
     NotFormed,
@@ -52,13 +52,13 @@ pub enum Refused {
         "the topic has {current} partitions and cannot shrink to {requested}; create another topic and \
          move the records"
     )]
-    PartitionsShrink { present: u32, asked: u32 },
+    PartitionsShrink { current: u32, requested: u32 },
     /// The replication factor exceeds the number of brokers.
     #[error(
         "replication_factor is {requested}, there are {brokers} brokers; ask for fewer or add brokers"
     )]
     NotEnoughBrokers {
-        asked: u32,
+        requested: u32,
         /// Number of available brokers.
         brokers: usize,
     },
@@ -152,14 +152,14 @@ pub enum Refused {
         /// The level that the command requires.
         needed: u32,
         /// The cluster's feature level.
-        present: u32,
+        current: u32,
     },
     /// Not all brokers support the feature level.
     #[error(
         "feature level {requested} is above {known}, the highest that all brokers support; upgrade them"
     )]
     FeatureLevelUnknown {
-        asked: u32,
+        requested: u32,
         /// The highest level that all brokers support.
         known: u32,
     },
@@ -168,99 +168,102 @@ pub enum Refused {
     NotRestoredFrom { cluster: ClusterId },
 }
 
-impl Refused {
+impl Rejected {
     /// Returns the stable error reason.
     pub fn reason(&self) -> Reason {
         match self {
-            Refused::NotFormed => Reason::ClusterNotFormed,
-            Refused::AlreadyFormed { .. } => Reason::ClusterAlreadyFormed,
-            Refused::Invalid { .. } => Reason::InvalidField,
-            Refused::Config(_) => Reason::InvalidConfig,
-            Refused::RevisionMismatch { .. } => Reason::RevisionMismatch,
-            Refused::TopicExists { .. } => Reason::TopicExists,
-            Refused::TopicIdUsed { .. } => Reason::TopicIdUsed,
-            Refused::TopicNameCollides { .. } => Reason::TopicNameCollides,
-            Refused::TopicNotFound { .. } => Reason::TopicNotFound,
-            Refused::PartitionsShrink { .. } => Reason::PartitionsShrink,
-            Refused::NotEnoughBrokers { .. } => Reason::NotEnoughBrokers,
-            Refused::TooFewBrokersLeft { .. } => Reason::NotEnoughBrokers,
-            Refused::LastCopy { .. } => Reason::LastCopy,
-            Refused::LimitExceeded { .. } => Reason::LimitExceeded,
-            Refused::DisruptionUnsafe { .. } => Reason::DisruptionUnsafe,
-            Refused::BrokerNotFound { .. } => Reason::BrokerNotFound,
-            Refused::BrokerRetired { .. } => Reason::BrokerRetired,
-            Refused::BrokerEpochStale { .. } => Reason::BrokerEpochStale,
-            Refused::NotTheFirstStorage { .. } => Reason::NotTheFirstStorage,
-            Refused::NodeNameTaken { .. } => Reason::NodeNameTaken,
-            Refused::BrokerTooOld { .. } => Reason::BrokerTooOld,
-            Refused::FeatureLevel { .. } => Reason::FeatureLevelTooLow,
-            Refused::FeatureLevelUnknown { .. } => Reason::FeatureLevelUnknown,
-            Refused::NotRestoredFrom { .. } => Reason::NotRestoredFrom,
+            Rejected::NotFormed => Reason::ClusterNotFormed,
+            Rejected::AlreadyFormed { .. } => Reason::ClusterAlreadyFormed,
+            Rejected::Invalid { .. } => Reason::InvalidField,
+            Rejected::Config(_) => Reason::InvalidConfig,
+            Rejected::RevisionMismatch { .. } => Reason::RevisionMismatch,
+            Rejected::TopicExists { .. } => Reason::TopicExists,
+            Rejected::TopicIdUsed { .. } => Reason::TopicIdUsed,
+            Rejected::TopicNameCollides { .. } => Reason::TopicNameCollides,
+            Rejected::TopicNotFound { .. } => Reason::TopicNotFound,
+            Rejected::PartitionsShrink { .. } => Reason::PartitionsShrink,
+            Rejected::NotEnoughBrokers { .. } => Reason::NotEnoughBrokers,
+            Rejected::TooFewBrokersLeft { .. } => Reason::NotEnoughBrokers,
+            Rejected::LastCopy { .. } => Reason::LastCopy,
+            Rejected::LimitExceeded { .. } => Reason::LimitExceeded,
+            Rejected::DisruptionUnsafe { .. } => Reason::DisruptionUnsafe,
+            Rejected::BrokerNotFound { .. } => Reason::BrokerNotFound,
+            Rejected::BrokerRetired { .. } => Reason::BrokerRetired,
+            Rejected::BrokerEpochStale { .. } => Reason::BrokerEpochStale,
+            Rejected::NotTheFirstStorage { .. } => Reason::NotTheFirstStorage,
+            Rejected::NodeNameTaken { .. } => Reason::NodeNameTaken,
+            Rejected::BrokerTooOld { .. } => Reason::BrokerTooOld,
+            Rejected::FeatureLevel { .. } => Reason::FeatureLevelTooLow,
+            Rejected::FeatureLevelUnknown { .. } => Reason::FeatureLevelUnknown,
+            Rejected::NotRestoredFrom { .. } => Reason::NotRestoredFrom,
         }
     }
 
     /// Returns the invalid field of the command, if any.
     pub fn field(&self) -> Option<&'static str> {
         match self {
-            Refused::Invalid { field, .. } => Some(field),
-            Refused::Config(error) => Some(error.field),
-            Refused::PartitionsShrink { .. } => Some("partitions"),
-            Refused::NotEnoughBrokers { .. } => Some("replication_factor"),
-            Refused::TooFewBrokersLeft { .. } | Refused::LastCopy { .. } => Some("broker_id"),
-            Refused::RevisionMismatch { .. } => Some("revision"),
-            Refused::FeatureLevelUnknown { .. } => Some("level"),
-            Refused::NotRestoredFrom { .. } => Some("cluster"),
+            Rejected::Invalid { field, .. } => Some(field),
+            Rejected::Config(error) => Some(error.field),
+            Rejected::PartitionsShrink { .. } => Some("partitions"),
+            Rejected::NotEnoughBrokers { .. } => Some("replication_factor"),
+            Rejected::TooFewBrokersLeft { .. } | Rejected::LastCopy { .. } => Some("broker_id"),
+            Rejected::RevisionMismatch { .. } => Some("revision"),
+            Rejected::FeatureLevelUnknown { .. } => Some("level"),
+            Rejected::NotRestoredFrom { .. } => Some("cluster"),
             _ => None,
         }
     }
 
     /// Returns machine-readable details as key-value pairs.
-    pub fn facts(&self) -> Facts {
+    pub fn details(&self) -> ErrorDetails {
         match self {
-            Refused::AlreadyFormed { cluster } => vec![("cluster_id", cluster.to_string())],
-            Refused::Invalid { given, .. } => vec![("given", given.clone())],
-            Refused::Config(error) => vec![("given", error.given.to_string())],
-            Refused::RevisionMismatch { expected, actual } => {
+            Rejected::AlreadyFormed { cluster } => vec![("cluster_id", cluster.to_string())],
+            Rejected::Invalid { given, .. } => vec![("given", given.clone())],
+            Rejected::Config(error) => vec![("given", error.given.to_string())],
+            Rejected::RevisionMismatch { expected, actual } => {
                 vec![
                     ("expected", expected.to_string()),
                     ("actual", actual.to_string()),
                 ]
             }
-            Refused::TopicExists { name, id } => {
+            Rejected::TopicExists { name, id } => {
                 vec![("topic", name.to_string()), ("topic_id", id.to_string())]
             }
-            Refused::TopicNameCollides { name, other } => {
+            Rejected::TopicNameCollides { name, other } => {
                 vec![("topic", name.to_string()), ("other", other.to_string())]
             }
-            Refused::TopicIdUsed { id } | Refused::TopicNotFound { id } => {
+            Rejected::TopicIdUsed { id } | Rejected::TopicNotFound { id } => {
                 vec![("topic_id", id.to_string())]
             }
-            Refused::PartitionsShrink { present, asked } => {
+            Rejected::PartitionsShrink {
+                current: present,
+                requested,
+            } => {
                 vec![
                     ("present", present.to_string()),
-                    ("asked", asked.to_string()),
+                    ("asked", requested.to_string()),
                 ]
             }
-            Refused::NotEnoughBrokers { asked, brokers } => {
+            Rejected::NotEnoughBrokers { requested, brokers } => {
                 vec![
-                    ("asked", asked.to_string()),
+                    ("asked", requested.to_string()),
                     ("brokers", brokers.to_string()),
                 ]
             }
-            Refused::TooFewBrokersLeft { broker, topics }
-            | Refused::LastCopy { broker, topics, .. } => vec![
+            Rejected::TooFewBrokersLeft { broker, topics }
+            | Rejected::LastCopy { broker, topics, .. } => vec![
                 ("broker_id", broker.to_string()),
                 ("topics", topics.clone()),
             ],
-            Refused::LimitExceeded { what, limit, .. } => {
+            Rejected::LimitExceeded { what, limit, .. } => {
                 vec![("what", (*what).to_owned()), ("limit", limit.to_string())]
             }
-            Refused::BrokerNotFound { broker }
-            | Refused::BrokerRetired { broker }
-            | Refused::DisruptionUnsafe { broker, .. } => {
+            Rejected::BrokerNotFound { broker }
+            | Rejected::BrokerRetired { broker }
+            | Rejected::DisruptionUnsafe { broker, .. } => {
                 vec![("broker_id", broker.to_string())]
             }
-            Refused::BrokerEpochStale {
+            Rejected::BrokerEpochStale {
                 broker,
                 current,
                 given,
@@ -269,30 +272,36 @@ impl Refused {
                 ("current", current.to_string()),
                 ("given", given.to_string()),
             ],
-            Refused::NotTheFirstStorage { storage, first } => {
+            Rejected::NotTheFirstStorage { storage, first } => {
                 vec![
                     ("storage_id", storage.to_string()),
                     ("first", first.to_string()),
                 ]
             }
-            Refused::NodeNameTaken { node_name, broker } => {
+            Rejected::NodeNameTaken { node_name, broker } => {
                 vec![
                     ("node_name", node_name.clone()),
                     ("broker_id", broker.to_string()),
                 ]
             }
-            Refused::BrokerTooOld { needed, level } => {
+            Rejected::BrokerTooOld { needed, level } => {
                 vec![("needed", needed.to_string()), ("level", level.to_string())]
             }
-            Refused::FeatureLevel { needed, present } => vec![
+            Rejected::FeatureLevel {
+                needed,
+                current: present,
+            } => vec![
                 ("needed", needed.to_string()),
                 ("present", present.to_string()),
             ],
-            Refused::FeatureLevelUnknown { asked, known } => {
-                vec![("asked", asked.to_string()), ("known", known.to_string())]
+            Rejected::FeatureLevelUnknown { requested, known } => {
+                vec![
+                    ("asked", requested.to_string()),
+                    ("known", known.to_string()),
+                ]
             }
-            Refused::NotRestoredFrom { cluster } => vec![("cluster_id", cluster.to_string())],
-            Refused::NotFormed => Vec::new(),
+            Rejected::NotRestoredFrom { cluster } => vec![("cluster_id", cluster.to_string())],
+            Rejected::NotFormed => Vec::new(),
         }
     }
 }

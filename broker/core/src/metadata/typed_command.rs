@@ -4,24 +4,24 @@ use std::ops::Range;
 
 use super::applied::{Applied, Registered};
 use super::command::{AllocateProducerIds, Command, InitNamedProducer, RegisterBroker};
-use super::in_sync::{ChangeInSync, JudgedInSync};
-use super::parts::NamedProducer;
-use super::tier::{CommitTierHeads, JudgedHeads};
+use super::entities::NamedProducer;
+use super::in_sync::{ChangeInSync, InSyncResults};
+use super::tier::{CommitTierHeads, TierHeadResults};
 use crate::ids::ProducerId;
 
 /// A command with a typed response for its proposer. For a plain [`Command`], the response is the
 /// whole [`Applied`].
-pub trait Answered: Into<Command> {
-    type Answer;
+pub trait TypedCommand: Into<Command> {
+    type Response;
 
     /// Extracts the response from the command's effect.
-    fn answer(applied: Applied) -> Self::Answer;
+    fn response(applied: Applied) -> Self::Response;
 }
 
-impl Answered for Command {
-    type Answer = Applied;
+impl TypedCommand for Command {
+    type Response = Applied;
 
-    fn answer(applied: Applied) -> Applied {
+    fn response(applied: Applied) -> Applied {
         applied
     }
 }
@@ -34,12 +34,12 @@ macro_rules! typed_commands {
             }
         }
 
-        impl Answered for $command {
+        impl TypedCommand for $command {
             type Answer = $answer;
 
-            fn answer(applied: Applied) -> $answer {
+            fn response(applied: Applied) -> $answer {
                 match applied {
-                    Applied::$applied(answer) => answer,
+                    Applied::$applied(response) => response,
                     other => unreachable!("{} led to {other:?}", stringify!($command)),
                 }
             }
@@ -51,6 +51,6 @@ typed_commands! {
     RegisterBroker => BrokerRegistered(Registered);
     AllocateProducerIds => ProducerIds(Range<ProducerId>);
     InitNamedProducer => NamedProducer(NamedProducer);
-    CommitTierHeads => TierHeads(JudgedHeads);
-    ChangeInSync => InSync(JudgedInSync);
+    CommitTierHeads => TierHeads(TierHeadResults);
+    ChangeInSync => InSync(InSyncResults);
 }

@@ -45,7 +45,7 @@ pub struct Broker {
     /// A fenced broker cannot lead or join an ISR, because its session expired or it has not opened
     /// its partitions yet. The only broker of a cluster is never fenced.
     pub fenced: bool,
-    pub duty: Duty,
+    pub admin_state: AdminState,
     /// As last reported by the broker. Survives restarts.
     pub impairment: Option<Impairment>,
     /// Number of replicas on the broker, derived from the topics.
@@ -54,10 +54,10 @@ pub struct Broker {
 
 /// A broker's administrative state, set by an operator. Survives restarts.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Duty {
+pub enum AdminState {
     /// Leads partitions and accepts new replicas.
     #[default]
-    Full,
+    Active,
     /// Leads only where no other replica can, and accepts new replicas only if there are too few
     /// other brokers. Its replicas stay in sync.
     Drained,
@@ -68,8 +68,8 @@ pub enum Duty {
 
 impl Broker {
     /// Whether replicas may move to it.
-    pub fn takes_replicas(&self) -> bool {
-        !self.fenced && self.duty == Duty::Full && !self.is_impaired()
+    pub fn accepts_replicas(&self) -> bool {
+        !self.fenced && self.admin_state == AdminState::Active && !self.is_impaired()
     }
 
     /// Whether the broker has reported an ongoing fault.
@@ -105,7 +105,7 @@ pub struct Topic {
     /// Replicas of each partition. If reassignments have made the partitions differ, the smallest number.
     pub replication_factor: u32,
     /// Whether the default minimum ISR is two rather than one, see [`Topic::min_in_sync`].
-    pub two_in_sync: bool,
+    pub default_min_in_sync_is_two: bool,
     /// Indexed by partition number.
     pub partitions: Vec<Partition>,
     /// Unix time in milliseconds.
@@ -122,9 +122,10 @@ impl Topic {
     }
 
     /// Whether the replication factor and every partition's replica count equal `factor`.
-    pub fn has_factor(&self, factor: u32) -> bool {
-        let has = |partition: &Partition| partition.final_replicas().len() == factor as usize;
-        self.replication_factor == factor && self.partitions.iter().all(has)
+    pub fn has_replication_factor(&self, factor: u32) -> bool {
+        let matches_factor =
+            |partition: &Partition| partition.final_replicas().len() == factor as usize;
+        self.replication_factor == factor && self.partitions.iter().all(matches_factor)
     }
 
     /// Returns the minimum ISR size for committing records. The default is two with three or more
@@ -132,8 +133,8 @@ impl Topic {
     /// every partition has two in sync. A minimum set by a Kafka client is capped at the
     /// replication factor.
     pub fn min_in_sync(&self) -> u32 {
-        let rule = 1 + u32::from(self.two_in_sync);
-        let min = self.config.min_in_sync_replicas.unwrap_or(rule);
+        let default_min = 1 + u32::from(self.default_min_in_sync_is_two);
+        let min = self.config.min_in_sync_replicas.unwrap_or(default_min);
         match self.config.kafka.caps_min_in_sync() {
             true => min.min(self.replication_factor),
             false => min,
@@ -151,10 +152,11 @@ impl Topic {
 
     /// Raises the default minimum ISR to two once every partition of a topic with three or more
     /// replicas has two in sync.
-    pub(super) fn note_growth(&mut self) {
-        let has_grown = |partition: &Partition| partition.isr.len() > 1;
-        let has_three = self.replicas() > 2 && self.replication_factor > 2;
-        self.two_in_sync |= has_three && self.partitions.iter().all(has_grown);
+    pub(super) fn update_default_min_in_sync(&mut self) {
+        let has_two_in_sync = |partition: &Partition| partition.isr.len() > 1;
+        let has_three_replicas = self.replicas() > 2 && self.replication_factor > 2;
+        self.default_min_in_sync_is_two |=
+            has_three_replicas && self.partitions.iter().all(has_two_in_sync);
     }
 }
 
@@ -228,7 +230,7 @@ impl LogEnd {
 
 /// Marks a deleted topic that may still have replicas on disks or objects in the tier.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Tombstone {
+pub struct DeletedTopic {
     pub name: TopicName,
     /// The topic's partition count.
     pub partitions: u32,

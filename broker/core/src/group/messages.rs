@@ -9,7 +9,7 @@ use super::assignor::Assignor;
 use super::classic;
 use super::description::GroupDescription;
 use super::key::{GroupEpoch, GroupKey, InstanceId, MemberId};
-pub use super::refusal::Refusal;
+pub use super::rejection::Rejection;
 use super::state::{Client, CommittedOffset};
 use super::subscription::Subscription;
 use super::topology::Topology;
@@ -24,7 +24,7 @@ pub enum Input {
         group: GroupKey,
         request: Request,
     },
-    /// Lists groups. The response is [`Answer::Groups`].
+    /// Lists groups. The response is [`Response::Groups`].
     List {
         ticket: Ticket,
         /// Only groups of this namespace.
@@ -34,7 +34,7 @@ pub enum Input {
         max: usize,
     },
     /// A pending request was cancelled because its connection closed.
-    GivenUp(Ticket),
+    Cancelled(Ticket),
     /// The new high watermark of the groups partition.
     Committed(Offset),
     /// Topics were created, deleted or given more partitions.
@@ -46,33 +46,33 @@ pub enum Input {
 /// A request to a group.
 #[derive(Clone, Debug)]
 pub enum Request {
-    /// Joins or rejoins the group, or changes the subscription. The response is [`Answer::Joined`].
+    /// Joins or rejoins the group, or changes the subscription. The response is [`Response::Joined`].
     Join(Box<Join>),
     /// Renews the session and releases all partitions revoked up to `caller.epoch`. The response is
-    /// [`Answer::Heartbeat`].
+    /// [`Response::Heartbeat`].
     Heartbeat(Caller),
-    /// Leaves the group and releases all partitions. The response is [`Answer::Done`].
+    /// Leaves the group and releases all partitions. The response is [`Response::Done`].
     Leave(Caller),
-    /// Commits offsets, validating each separately. The response is [`Answer::Partitions`].
+    /// Commits offsets, validating each separately. The response is [`Response::Partitions`].
     Commit {
         /// The member that owns the partitions. `None` for a commit from outside the group, which
         /// must then be empty and is created if missing.
-        by: Option<Caller>,
+        caller: Option<Caller>,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
     },
-    /// Fetches committed offsets. The response is [`Answer::Offsets`].
+    /// Fetches committed offsets. The response is [`Response::Offsets`].
     FetchOffsets {
         /// `None` selects all partitions that have an offset.
         partitions: Option<Vec<PartitionKey>>,
     },
-    /// Deletes offsets, validating each separately. The response is [`Answer::Partitions`].
+    /// Deletes offsets, validating each separately. The response is [`Response::Partitions`].
     DeleteOffsets(Vec<PartitionKey>),
-    /// A request of the classic protocol. The response is [`Answer::Classic`] and may be long
+    /// A request of the classic protocol. The response is [`Response::Classic`] and may be long
     /// delayed.
     Classic(classic::Request),
-    /// The response is [`Answer::Group`].
+    /// The response is [`Response::Group`].
     Describe,
-    /// Deletes the group and its offsets. The response is [`Answer::Done`].
+    /// Deletes the group and its offsets. The response is [`Response::Done`].
     Delete,
 }
 
@@ -104,8 +104,8 @@ pub struct Caller {
     pub member: MemberId,
     /// Set for static members.
     pub instance: Option<InstanceId>,
-    /// The join epoch that [`Answer::Joined`] returned on this connection.
-    pub joined: GroupEpoch,
+    /// The join epoch that [`Response::Joined`] returned on this connection.
+    pub join_epoch: GroupEpoch,
     /// Epoch of the latest assignment that the member has applied. Sending it releases all
     /// partitions revoked up to that epoch.
     pub epoch: GroupEpoch,
@@ -121,27 +121,27 @@ pub struct Assignment {
 
 /// The response to a successful request.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Answer {
+pub enum Response {
     Joined {
-        /// Distinguishes this connection from earlier ones, see [`Caller::joined`].
-        joined: GroupEpoch,
+        /// Distinguishes this connection from earlier ones, see [`Caller::join_epoch`].
+        join_epoch: GroupEpoch,
         assignment: Assignment,
         /// The assigned partitions that the member has owned continuously since the epoch it joined
         /// with. It may keep its position in these, and starts all others at the committed offset.
-        kept: Vec<PartitionKey>,
+        retained: Vec<PartitionKey>,
     },
     /// Carries the current assignment if it is newer than the epoch that the member sent.
     Heartbeat(Option<Assignment>),
     Done,
     /// One result per partition, in request order.
-    Partitions(Vec<Result<(), Refusal>>),
+    Partitions(Vec<Result<(), Rejection>>),
     /// One entry per partition, in request order.
     Offsets(Vec<(PartitionKey, Progress)>),
     Group(Box<GroupDescription>),
     /// Sorted by key.
     Groups(Vec<GroupDescription>),
     /// The response to a classic request.
-    Classic(classic::Answer),
+    Classic(classic::Response),
 }
 
 /// A group's position in a partition.
@@ -152,10 +152,10 @@ pub enum Progress {
     /// No offset is committed. The consumer's reset policy picks the start, by default the log end.
     /// The consumer commits that position before reading; otherwise its successor would find a
     /// later log end and skip the records in between.
-    Nowhere,
+    NoOffset,
     /// No offset is committed, and the partition was added after the group first subscribed to the
     /// topic. Consumption starts at the first record.
-    Added,
+    NewPartition,
 }
 
 impl Progress {
@@ -163,7 +163,7 @@ impl Progress {
     pub fn committed(self) -> Option<CommittedOffset> {
         match self {
             Progress::Committed(committed) if committed.sentinel.is_none() => Some(committed),
-            Progress::Committed(_) | Progress::Nowhere | Progress::Added => None,
+            Progress::Committed(_) | Progress::NoOffset | Progress::NewPartition => None,
         }
     }
 
@@ -173,10 +173,10 @@ impl Progress {
         match &self {
             Progress::Committed(committed) => match committed.sentinel {
                 None => self,
-                Some(EARLIEST) => Progress::Added,
-                Some(_) => Progress::Nowhere,
+                Some(EARLIEST) => Progress::NewPartition,
+                Some(_) => Progress::NoOffset,
             },
-            Progress::Nowhere | Progress::Added => self,
+            Progress::NoOffset | Progress::NewPartition => self,
         }
     }
 }
@@ -188,11 +188,11 @@ pub enum Output {
     /// is smaller than 16 MiB.
     Append {
         /// The expected log end offset.
-        at: Offset,
+        base_offset: Offset,
         batch: Batch,
     },
     /// The response to a request.
-    Answer(Ticket, Result<Answer, Refusal>),
+    Response(Ticket, Result<Response, Rejection>),
     /// A member has a new assignment. The holder of its connection fetches it with a heartbeat on
     /// the member's behalf.
     Assigned {
@@ -202,5 +202,5 @@ pub enum Output {
         epoch: GroupEpoch,
     },
     /// Advances the log start to this offset. All earlier state has been rewritten after it.
-    MoveStart(Offset),
+    AdvanceLogStart(Offset),
 }

@@ -1,0 +1,92 @@
+//! Heartbeats and leave requests of classic members.
+
+use super::group::{ClassicGroup, Phase};
+use super::join::{fenced_instance, unknown_member};
+use super::messages::{Caller, LeavingMember, Response};
+use crate::group::coordinator::Coordinator;
+use crate::group::key::{GroupKey, MemberId};
+use crate::group::messages::Rejection;
+
+impl Coordinator {
+    pub(super) fn heartbeat_classic(
+        &mut self,
+        key: &GroupKey,
+        caller: &Caller,
+    ) -> Result<Response, Rejection> {
+        match self.renew_classic_session(key, caller)? {
+            Phase::Preparing { .. } => Err(Rejection::RebalanceInProgress { group: key.clone() }),
+            Phase::Completing | Phase::Stable => Ok(Response::Done),
+        }
+    }
+
+    /// Validates the caller, renews its session and returns the group's phase.
+    pub(super) fn renew_classic_session(
+        &mut self,
+        key: &GroupKey,
+        caller: &Caller,
+    ) -> Result<Phase, Rejection> {
+        let now_ms = self.context.now.monotonic_ms;
+        let group = self.classic.get_mut(key);
+        let group = group.ok_or_else(|| unknown_member(key, &caller.member))?;
+        group.check_caller(key, caller)?;
+        let member = group.members.get_mut(&caller.member);
+        member.expect("the caller was validated").last_heartbeat_ms = now_ms;
+        Ok(group.phase)
+    }
+
+    pub(super) fn leave_classic(
+        &mut self,
+        key: &GroupKey,
+        leavers: Vec<LeavingMember>,
+    ) -> Result<Response, Rejection> {
+        self.check_storage()?;
+        let mut group = self.classic.take(key);
+        let members = group.members.len();
+        let results = leavers.into_iter().map(|leaver| {
+            let id = group.leaving_member(key, leaver)?;
+            group.pending_members.remove(&id);
+            let removed = group.members.remove(&id);
+            if let Some(ticket) = removed.and_then(|member| member.pending_request) {
+                self.complete_request(key, ticket, Err(unknown_member(key, &id)));
+            }
+            Ok(())
+        });
+        let results: Vec<_> = results.collect();
+        if group.members.len() < members {
+            self.prepare_rebalance(key, &mut group);
+        }
+        self.try_complete_join(key, &mut group);
+        self.classic.put(key, group);
+        self.arm(key);
+        Ok(Response::Left(results))
+    }
+}
+
+impl ClassicGroup {
+    /// Resolves a leaving member to its member id.
+    fn leaving_member(
+        &self,
+        key: &GroupKey,
+        leaving_member: LeavingMember,
+    ) -> Result<MemberId, Rejection> {
+        let (id, instance) = match leaving_member {
+            LeavingMember::Instance(instance) => {
+                let current = self.instance(&instance).cloned();
+                let group = key.clone();
+                return current.ok_or(Rejection::UnknownInstance { group, instance });
+            }
+            LeavingMember::Member { id, instance } => (id, instance),
+        };
+        let current = instance
+            .as_ref()
+            .and_then(|instance| self.instance(instance));
+        match (&instance, current) {
+            (Some(instance), Some(current)) if *current != id => {
+                Err(fenced_instance(instance, current))
+            }
+            (Some(_), None) => Err(unknown_member(key, &id)),
+            _ if self.members.contains_key(&id) || self.pending_members.contains_key(&id) => Ok(id),
+            _ => Err(unknown_member(key, &id)),
+        }
+    }
+}

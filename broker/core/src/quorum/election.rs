@@ -1,0 +1,173 @@
+//! Leader election. After an election timeout a broker first runs a pre-vote, so that one returning
+//! from a partition does not depose a healthy leader.
+
+use std::collections::BTreeSet;
+
+use super::message::Body;
+use super::{Context, Position, Quorum, Role, Voters};
+use crate::ids::BrokerId;
+use crate::limits::{
+    QUORUM_ELECTION_TIMEOUT_MS_MAX, QUORUM_ELECTION_TIMEOUT_MS_MIN, QUORUM_HEARTBEAT_MS,
+    QUORUM_SESSION_MS,
+};
+
+/// The state of a campaigning broker.
+pub(super) struct Candidate {
+    is_pre_vote: bool,
+    /// Voters that have granted their vote.
+    votes: BTreeSet<BrokerId>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Campaign {
+    PreVote,
+    Election,
+    /// An election requested by the leader.
+    Transfer,
+}
+
+impl Quorum {
+    /// Restarts the election timer with a new random timeout.
+    pub(super) fn reset_election_timer(&mut self, context: &Context) {
+        let spread_ms = QUORUM_ELECTION_TIMEOUT_MS_MAX - QUORUM_ELECTION_TIMEOUT_MS_MIN;
+        self.election_timer_start_ms = context.now_ms;
+        self.election_timeout_ms = QUORUM_ELECTION_TIMEOUT_MS_MIN + context.random % spread_ms;
+    }
+
+    pub(super) fn campaign_if_due(&mut self, context: &Context) {
+        let voters = self.log.voters();
+        let is_sole_voter = voters.contains(self.id) && voters.all().len() == 1;
+        let silent_ms = context.now_ms.saturating_sub(self.election_timer_start_ms);
+        if self.may_campaign() && (is_sole_voter || silent_ms >= self.election_timeout_ms) {
+            self.campaign(context, Campaign::PreVote);
+        } else if silent_ms >= QUORUM_SESSION_MS {
+            // A learner that receives nothing must not keep proposing its own unfencing.
+            self.become_follower(None);
+        }
+    }
+
+    /// A removed voter campaigns until its removal is committed, because the remaining voters may lack that entry and still
+    /// need its vote. Its own vote does not count (section 4.2.2 of the Raft thesis).
+    fn may_campaign(&self) -> bool {
+        let was_voter = |voters: &Voters| voters.contains(self.id);
+        self.log.voters().contains(self.id)
+            || (self.committed < self.log.voters_since()
+                && self.log.previous_voters().is_some_and(was_voter))
+    }
+
+    pub(super) fn campaign(&mut self, context: &Context, kind: Campaign) {
+        let is_pre_vote = kind == Campaign::PreVote;
+        let is_transfer = kind == Campaign::Transfer;
+        self.become_follower(None);
+        self.reset_election_timer(context);
+        if self.rejoin.is_some() {
+            return;
+        }
+        let term = self.hard_state.term() + 1;
+        if !is_pre_vote {
+            self.hard_state.enter_term(term);
+            self.hard_state.try_vote(self.id);
+        }
+        self.role = Role::Candidate(Candidate {
+            is_pre_vote,
+            votes: BTreeSet::from([self.id]),
+        });
+        let last = self.log.last();
+        for voter in self.log.voters().all() {
+            if voter != self.id {
+                self.send(
+                    context,
+                    voter,
+                    term,
+                    Body::RequestVote {
+                        last,
+                        is_pre_vote,
+                        is_transfer,
+                    },
+                );
+            }
+        }
+        self.count_votes(context);
+    }
+
+    fn count_votes(&mut self, context: &Context) {
+        let Role::Candidate(Candidate { is_pre_vote, votes }) = &self.role else {
+            return;
+        };
+        if self
+            .log
+            .voters()
+            .has_majority(|broker| votes.contains(&broker))
+        {
+            match is_pre_vote {
+                true => self.campaign(context, Campaign::Election),
+                false => self.become_leader(context),
+            }
+        }
+    }
+
+    pub(super) fn has_live_leader(&self, context: &Context) -> bool {
+        let silent_ms = context.now_ms.saturating_sub(self.election_timer_start_ms);
+        let has_recent_leader = self.leader.is_some() && silent_ms < QUORUM_ELECTION_TIMEOUT_MS_MIN;
+        has_recent_leader || matches!(self.role, Role::Leader(_))
+    }
+
+    pub(super) fn handle_vote_request(
+        &mut self,
+        context: &Context,
+        from: BrokerId,
+        term: u64,
+        last: Position,
+        is_pre_vote: bool,
+    ) {
+        if !is_pre_vote && term > self.hard_state.term() {
+            self.enter_term(context, term);
+        }
+        let current = self.hard_state.term();
+        let is_granted = self.rejoin.is_none()
+            && last >= self.log.last()
+            && match is_pre_vote {
+                true => term > current,
+                false => term == current && self.hard_state.try_vote(from),
+            };
+        if is_granted && !is_pre_vote {
+            self.reset_election_timer(context);
+        }
+        let term = if is_granted { term } else { current };
+        let vote = Body::Vote {
+            is_granted,
+            is_pre_vote,
+        };
+        self.send(context, from, term, vote);
+    }
+
+    pub(super) fn handle_vote_response(
+        &mut self,
+        context: &Context,
+        from: BrokerId,
+        term: u64,
+        is_granted: bool,
+        was_pre_vote: bool,
+    ) {
+        let current = self.hard_state.term();
+        if !is_granted {
+            if term > current {
+                self.enter_term(context, term);
+            } else if term == current && !was_pre_vote && matches!(self.role, Role::Candidate(_)) {
+                // The vote may be split. A winner would send a heartbeat shortly, so a full timeout
+                // would only prolong the failover.
+                self.election_timer_start_ms = context.now_ms;
+                self.election_timeout_ms =
+                    QUORUM_HEARTBEAT_MS + context.random % (2 * QUORUM_HEARTBEAT_MS);
+            }
+            return;
+        }
+        if let Role::Candidate(Candidate { is_pre_vote, votes }) = &mut self.role
+            && *is_pre_vote == was_pre_vote
+            && term == current + u64::from(was_pre_vote)
+        {
+            votes.insert(from);
+            self.count_votes(context);
+        }
+    }
+}
