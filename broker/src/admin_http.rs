@@ -23,7 +23,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::limits::HTTP_CONNECTIONS_MAX;
-use crate::net::{Connection, Incoming, Places};
+use crate::net::{Connection, ConnectionLimit, Incoming};
 
 /// Grace period for in-flight scrapes at shutdown.
 const STOP_GRACE: Duration = Duration::from_secs(1);
@@ -57,7 +57,7 @@ pub(crate) async fn serve(
         .route("/readyz", get(readyz))
         .route("/version", get(version))
         .with_state(state);
-    let places = Places::new(HTTP_CONNECTIONS_MAX, Default::default(), Default::default());
+    let places = ConnectionLimit::new(HTTP_CONNECTIONS_MAX, Default::default(), Default::default());
     let mut incoming = Incoming::new(listener, places);
     let mut connections = JoinSet::new();
     tokio::pin!(stop);

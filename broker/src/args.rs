@@ -81,12 +81,18 @@ impl Args {
             })?;
             layers.variables.push((name.to_owned(), value));
         }
-        let named = layers
+        let path_from_env = layers
             .variables
             .iter()
             .find(|(name, _)| name == "HEADWATER_CONFIG");
-        let named = named.map(|(_, path)| path).filter(|path| !path.is_empty());
-        if let Some(path) = self.config.clone().or_else(|| named.map(PathBuf::from)) {
+        let path_from_env = path_from_env
+            .map(|(_, path)| path)
+            .filter(|path| !path.is_empty());
+        if let Some(path) = self
+            .config
+            .clone()
+            .or_else(|| path_from_env.map(PathBuf::from))
+        {
             let name = path.display().to_string();
             let unreadable = |reason| ConfigError::Unreadable {
                 path: name.clone(),
@@ -107,7 +113,7 @@ impl Args {
             .iter()
             .map(|(key, value)| (key.clone(), format!("--set {key}"), value.clone()));
         let form = self.form.then(|| "true".to_owned());
-        let own = [
+        let dedicated = [
             ("data_dir", "--data-dir", &self.data_dir),
             ("form", "--form", &form),
             ("listen.client", "--listen", &self.listen),
@@ -117,10 +123,10 @@ impl Args {
             ("log.format", "--log-format", &self.log_format),
             ("log.level", "--log-level", &self.log_level),
         ];
-        let own = own.into_iter().filter_map(|(key, flag, value)| {
+        let dedicated = dedicated.into_iter().filter_map(|(key, flag, value)| {
             Some((key.to_owned(), flag.to_owned(), value.clone()?))
         });
-        set.chain(own).collect()
+        set.chain(dedicated).collect()
     }
 }
 
@@ -140,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn the_definition_of_the_command_line_is_sound() {
+    fn the_command_line_definition_is_valid() {
         use clap::CommandFactory as _;
         Args::command().debug_assert();
     }
@@ -174,21 +180,21 @@ mod tests {
     }
 
     #[test]
-    fn set_without_a_value_is_a_wrong_flag() {
+    fn set_without_a_value_is_rejected() {
         assert!(Args::try_parse_from(["headwater-broker", "--set", "form"]).is_err());
     }
 
     #[test]
-    fn the_file_is_read_and_only_our_variables_are_looked_at() {
+    fn the_file_is_read_and_foreign_variables_are_ignored() {
         use std::os::unix::ffi::OsStringExt as _;
         let file = tempfile::NamedTempFile::new().unwrap();
         fs::write(&file, "form: true\n").unwrap();
         let name = file.path().display().to_string();
         let args = args(&["--config", &name]);
-        let odd = OsString::from_vec(vec![0xff]);
+        let non_unicode = OsString::from_vec(vec![0xff]);
         let variables = [
             ("HEADWATER_FORM".into(), "false".into()),
-            ("OTHER".into(), odd.clone()),
+            ("OTHER".into(), non_unicode.clone()),
         ];
         let layers = args.layers(variables.into_iter()).unwrap();
         assert_eq!(layers.file, Some((name, "form: true\n".to_owned())));
@@ -196,7 +202,7 @@ mod tests {
             layers.variables,
             [("HEADWATER_FORM".to_owned(), "false".to_owned())]
         );
-        let bad = args.layers([("HEADWATER_FORM".into(), odd)].into_iter());
+        let bad = args.layers([("HEADWATER_FORM".into(), non_unicode)].into_iter());
         assert_eq!(
             bad.unwrap_err().to_string(),
             "variable HEADWATER_FORM is not Unicode; write the value in a configuration file"

@@ -28,7 +28,7 @@ impl Principal {
     /// Another broker of the cluster, authenticated by the cluster secret. Its requests are not
     /// forwarded again.
     pub fn broker() -> Principal {
-        Principal::new("system:broker").directly(true)
+        Principal::new("system:broker").with_direct(true)
     }
 
     fn new(name: &'static str) -> Principal {
@@ -39,7 +39,7 @@ impl Principal {
     }
 
     /// Returns this principal with the given direct-routing flag.
-    pub fn directly(self, is_direct: bool) -> Principal {
+    pub fn with_direct(self, is_direct: bool) -> Principal {
         Principal { is_direct, ..self }
     }
 

@@ -7,7 +7,7 @@ use headwater_log::Now;
 use parking_lot::Mutex;
 use rustix::time::ClockId;
 
-use crate::limits::{CLOCK_DOUBT, CLOCK_JUMP_MAX, CLOCK_OFF_MAX};
+use crate::limits::{CLOCK_ANOMALY_PAUSE, CLOCK_DOWNTIME_MAX, CLOCK_JUMP_MAX};
 
 /// `CLOCK_BOOTTIME` keeps running while the machine is suspended, so a lease expires during a
 /// suspend. `CLOCK_MONOTONIC`, which `Instant` reads, does not.
@@ -22,15 +22,15 @@ const MONOTONIC: ClockId = ClockId::Monotonic;
 pub struct Clock {
     /// Start time on the monotonic clock.
     started: Duration,
-    trust: Arc<Mutex<Trust>>,
+    detector: Arc<Mutex<AnomalyDetector>>,
 }
 
 /// The reason why time-based retention is paused for an hour, which lets an operator check the wall
 /// clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Doubt {
+pub enum ClockAnomaly {
     /// The data directory was unused for more than a day.
-    LongOff,
+    LongDowntime,
     /// The wall clock jumped relative to the monotonic clock. Either it was set, or the host paused
     /// the virtual machine, which stops both clocks until the wall clock is corrected.
     Jump,
@@ -38,36 +38,39 @@ pub enum Doubt {
 
 /// Detects wall clock anomalies.
 #[derive(Debug)]
-struct Trust {
+struct AnomalyDetector {
     /// Wall time at monotonic time 0.
     started_wall_ms: i64,
     /// The current anomaly and the monotonic time at which it expires.
-    doubt: Option<(Doubt, u64)>,
+    anomaly: Option<(ClockAnomaly, u64)>,
 }
 
-impl Trust {
+impl AnomalyDetector {
     /// `last_wall_ms` is the last wall time recorded in the data directory.
-    fn start(started_wall_ms: i64, last_wall_ms: Option<i64>) -> Trust {
-        let off_ms = last_wall_ms.map_or(0, |last| started_wall_ms.abs_diff(last));
-        let is_long = off_ms > CLOCK_OFF_MAX.as_millis() as u64;
-        Trust {
+    fn start(started_wall_ms: i64, last_wall_ms: Option<i64>) -> AnomalyDetector {
+        let downtime_ms = last_wall_ms.map_or(0, |last| started_wall_ms.abs_diff(last));
+        let is_long = downtime_ms > CLOCK_DOWNTIME_MAX.as_millis() as u64;
+        AnomalyDetector {
             started_wall_ms,
-            doubt: is_long.then_some((Doubt::LongOff, CLOCK_DOUBT.as_millis() as u64)),
+            anomaly: is_long.then_some((
+                ClockAnomaly::LongDowntime,
+                CLOCK_ANOMALY_PAUSE.as_millis() as u64,
+            )),
         }
     }
 
-    fn look(&mut self, now: Now) -> Option<Doubt> {
+    fn check(&mut self, now: Now) -> Option<ClockAnomaly> {
         let expected_ms = self
             .started_wall_ms
             .saturating_add_unsigned(now.monotonic_ms);
         if now.wall_ms.abs_diff(expected_ms) > CLOCK_JUMP_MAX.as_millis() as u64 {
             self.started_wall_ms = now.wall_ms.saturating_sub_unsigned(now.monotonic_ms);
-            let until_ms = now.monotonic_ms + CLOCK_DOUBT.as_millis() as u64;
-            self.doubt = Some((Doubt::Jump, until_ms));
+            let until_ms = now.monotonic_ms + CLOCK_ANOMALY_PAUSE.as_millis() as u64;
+            self.anomaly = Some((ClockAnomaly::Jump, until_ms));
         }
-        self.doubt
+        self.anomaly
             .take_if(|(_, until_ms)| now.monotonic_ms >= *until_ms);
-        self.doubt.map(|(doubt, _)| doubt)
+        self.anomaly.map(|(anomaly, _)| anomaly)
     }
 }
 
@@ -77,7 +80,7 @@ impl Clock {
     pub fn start(last_wall_ms: Option<i64>) -> Clock {
         Clock {
             started: monotonic(),
-            trust: Arc::new(Mutex::new(Trust::start(wall_ms(), last_wall_ms))),
+            detector: Arc::new(Mutex::new(AnomalyDetector::start(wall_ms(), last_wall_ms))),
         }
     }
 
@@ -91,14 +94,14 @@ impl Clock {
     }
 
     /// Returns the anomaly that currently pauses time-based retention, if any.
-    pub fn doubt(&self) -> Option<Doubt> {
-        let mut trust = self.trust.lock();
-        trust.look(self.now())
+    pub fn anomaly(&self) -> Option<ClockAnomaly> {
+        let mut detector = self.detector.lock();
+        detector.check(self.now())
     }
 
     /// Whether time-based retention is currently paused.
     pub fn is_suspect(&self) -> bool {
-        self.doubt().is_some()
+        self.anomaly().is_some()
     }
 }
 
@@ -130,37 +133,48 @@ mod tests {
     const MINUTE_MS: i64 = 60_000;
 
     /// Runs a check after the given time has elapsed on each clock.
-    fn look(trust: &mut Trust, monotonic_minutes: i64, wall_minutes: i64) -> Option<Doubt> {
-        trust.look(Now {
+    fn check(
+        detector: &mut AnomalyDetector,
+        monotonic_minutes: i64,
+        wall_minutes: i64,
+    ) -> Option<ClockAnomaly> {
+        detector.check(Now {
             monotonic_ms: (monotonic_minutes * MINUTE_MS) as u64,
             wall_ms: START_MS + wall_minutes * MINUTE_MS,
         })
     }
 
     #[test]
-    fn a_clock_that_runs_evenly_is_trusted() {
+    fn a_steady_clock_is_trusted() {
         assert!(!Clock::start(Some(wall_ms())).is_suspect());
-        let mut trust = Trust::start(START_MS, None);
-        assert_eq!(look(&mut trust, 0, 0), None);
-        assert_eq!(look(&mut trust, 100_000, 100_009), None);
+        let mut detector = AnomalyDetector::start(START_MS, None);
+        assert_eq!(check(&mut detector, 0, 0), None);
+        assert_eq!(check(&mut detector, 100_000, 100_009), None);
     }
 
     #[test]
-    fn retention_waits_for_an_hour_after_a_day_off() {
-        let mut trust = Trust::start(START_MS, Some(START_MS - 25 * 60 * MINUTE_MS));
-        assert_eq!(look(&mut trust, 59, 59), Some(Doubt::LongOff));
-        assert_eq!(look(&mut trust, 60, 60), None);
+    fn retention_waits_for_an_hour_after_a_day_of_downtime() {
+        let mut detector = AnomalyDetector::start(START_MS, Some(START_MS - 25 * 60 * MINUTE_MS));
+        assert_eq!(
+            check(&mut detector, 59, 59),
+            Some(ClockAnomaly::LongDowntime)
+        );
+        assert_eq!(check(&mut detector, 60, 60), None);
     }
 
     #[test]
     fn retention_waits_for_an_hour_after_each_jump() {
-        let mut trust = Trust::start(START_MS, None);
+        let mut detector = AnomalyDetector::start(START_MS, None);
         // A paused virtual machine whose clock is corrected when it resumes.
-        assert_eq!(look(&mut trust, 5, 5), None);
-        assert_eq!(look(&mut trust, 6, 126), Some(Doubt::Jump));
-        assert_eq!(look(&mut trust, 65, 185), Some(Doubt::Jump));
-        assert_eq!(look(&mut trust, 66, 186), None);
-        assert_eq!(look(&mut trust, 67, 67), Some(Doubt::Jump), "back again");
-        assert_eq!(look(&mut trust, 127, 127), None);
+        assert_eq!(check(&mut detector, 5, 5), None);
+        assert_eq!(check(&mut detector, 6, 126), Some(ClockAnomaly::Jump));
+        assert_eq!(check(&mut detector, 65, 185), Some(ClockAnomaly::Jump));
+        assert_eq!(check(&mut detector, 66, 186), None);
+        assert_eq!(
+            check(&mut detector, 67, 67),
+            Some(ClockAnomaly::Jump),
+            "back again"
+        );
+        assert_eq!(check(&mut detector, 127, 127), None);
     }
 }

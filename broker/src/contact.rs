@@ -47,7 +47,7 @@ enum Probe {
 /// A single broker is its own quorum.
 pub(crate) fn in_quorum(metadata: &MetadataHandle, session: &Session, clock: &Clock) -> bool {
     let is_alone = metadata.image().brokers().count() < 2;
-    let has_session = !session.is_over(clock.now().monotonic_ms);
+    let has_session = !session.is_expired(clock.now().monotonic_ms);
     is_alone || (has_session && metadata.quorum().leader.is_some())
 }
 
@@ -96,7 +96,7 @@ async fn observe(parts: &MonitorParts) -> Contact {
         return Contact::Connected;
     }
     let voters = parts.metadata.quorum().voters.current.clone();
-    let others = voters.iter().filter(|id| **id != parts.metadata.own());
+    let others = voters.iter().filter(|id| **id != parts.metadata.own_id());
     let probes = join_all(others.map(|id| probe(parts, *id))).await;
     match is_connected() {
         true => Contact::Connected,
@@ -128,13 +128,13 @@ async fn probe(parts: &MonitorParts, peer: BrokerId) -> Probe {
 
 /// Whether the peer rejected the request or the connection, or its name does not resolve.
 fn is_down(status: &Status) -> bool {
-    let is_refused = |error: &(dyn Error + 'static)| {
+    let is_rejected = |error: &(dyn Error + 'static)| {
         let kind = error.downcast_ref().map(io::Error::kind);
         kind == Some(io::ErrorKind::ConnectionRefused)
     };
     // Only transport errors have a source. Hyper has no public type for a failed lookup.
     let mut causes = std::iter::successors(status.source(), |error| (*error).source());
-    status.source().is_none() || causes.any(|it| is_refused(it) || it.to_string() == "dns error")
+    status.source().is_none() || causes.any(|it| is_rejected(it) || it.to_string() == "dns error")
 }
 
 #[cfg(test)]

@@ -81,7 +81,7 @@ pub enum BrokerError {
     PartitionOffline { topic: String, partition: u32 },
     /// Another broker leads the partition.
     #[error("partition {partition} of topic {topic} is led by broker {leader}")]
-    LedElsewhere {
+    NotLeader {
         topic: String,
         partition: u32,
         leader: BrokerId,
@@ -89,40 +89,40 @@ pub enum BrokerError {
         address: String,
     },
     /// The replica rejected the request.
-    #[error("{refusal} (topic {topic}, partition {partition})")]
-    Refused {
+    #[error("{rejection} (topic {topic}, partition {partition})")]
+    Rejected {
         topic: String,
         partition: u32,
-        refusal: Rejection,
+        rejection: Rejection,
     },
     /// Another broker rejected a forwarded request.
     #[error("{message}")]
-    Told {
+    Remote {
         reason: Reason,
         /// The remote broker's message, including the remedy.
         message: String,
         /// Structured error details, by name.
-        facts: HashMap<String, String>,
+        details: HashMap<String, String>,
         /// The unreadable offsets, if the error is a data loss.
         lost: Option<Range<Offset>>,
     },
     /// The reader's leader epoch differs from the leader's.
-    #[error("leader epoch is {}, the request says {}", actual.0, asked.0)]
+    #[error("leader epoch is {}, the request says {}", actual.0, requested.0)]
     WrongEpoch {
         /// The epoch in the request.
-        asked: LeaderEpoch,
+        requested: LeaderEpoch,
         /// The leader's current epoch.
         actual: LeaderEpoch,
     },
     /// The offset cannot be read.
     #[error(
-        "offset {asked} of topic {topic}, partition {partition} is out of range: valid offsets \
+        "offset {requested} of topic {topic}, partition {partition} is out of range: valid offsets \
          are {start} to {end}"
     )]
     OffsetOutOfRange {
         topic: String,
         partition: u32,
-        asked: i64,
+        requested: i64,
         /// The log start offset.
         start: Offset,
         /// The high watermark.
@@ -162,10 +162,10 @@ pub enum BrokerError {
     NoQuorum,
     /// The quorum lost its leader while the command was in flight.
     #[error("the quorum lost its leader; the change may or may not be applied")]
-    CommandUnknown,
+    CommandOutcomeUnknown,
     /// Another broker coordinates the group.
     #[error("the group is coordinated by broker {leader}")]
-    CoordinatedElsewhere {
+    NotCoordinator {
         leader: BrokerId,
         /// The coordinator's client address; empty if unknown.
         address: String,
@@ -201,8 +201,8 @@ pub enum BrokerError {
 }
 
 impl From<group::Rejection> for BrokerError {
-    fn from(refusal: group::Rejection) -> BrokerError {
-        BrokerError::Group(Box::new(refusal))
+    fn from(rejection: group::Rejection) -> BrokerError {
+        BrokerError::Group(Box::new(rejection))
     }
 }
 
@@ -238,12 +238,13 @@ impl BrokerError {
             BrokerError::TopicReplaced { .. } => Reason::TopicReplaced,
             BrokerError::PartitionNotFound { .. } => Reason::PartitionNotFound,
             BrokerError::PartitionOffline { .. } => Reason::PartitionOffline,
-            BrokerError::LedElsewhere { .. } => Reason::NotLeader,
-            BrokerError::Refused { refusal, .. } => refusal.reason(),
-            BrokerError::Told { reason, .. } => *reason,
-            BrokerError::WrongEpoch { asked, actual } if asked < actual => {
-                Reason::FencedLeaderEpoch
-            }
+            BrokerError::NotLeader { .. } => Reason::NotLeader,
+            BrokerError::Rejected { rejection, .. } => rejection.reason(),
+            BrokerError::Remote { reason, .. } => *reason,
+            BrokerError::WrongEpoch {
+                requested: requested_epoch,
+                actual,
+            } if requested_epoch < actual => Reason::FencedLeaderEpoch,
             BrokerError::WrongEpoch { .. } => Reason::UnknownLeaderEpoch,
             BrokerError::OffsetOutOfRange { .. } => Reason::OffsetOutOfRange,
             BrokerError::Read { source, .. } => match source {
@@ -257,11 +258,11 @@ impl BrokerError {
             },
             BrokerError::Unreadable { .. } => Reason::DataLoss,
             BrokerError::TierNotConfigured => Reason::TierNotConfigured,
-            BrokerError::Metadata(refused) => refused.reason(),
+            BrokerError::Metadata(rejected) => rejected.reason(),
             BrokerError::NoQuorum => Reason::QuorumLost,
-            BrokerError::CommandUnknown => Reason::ChangeUnknown,
-            BrokerError::CoordinatedElsewhere { .. } => Reason::NotCoordinator,
-            BrokerError::Group(refusal) => refusal.reason(),
+            BrokerError::CommandOutcomeUnknown => Reason::ChangeUnknown,
+            BrokerError::NotCoordinator { .. } => Reason::NotCoordinator,
+            BrokerError::Group(rejection) => rejection.reason(),
             BrokerError::CreditExceeded { .. } => Reason::CreditExceeded,
             BrokerError::Draining => Reason::Draining,
             BrokerError::StorageFull => Reason::StorageFull,
@@ -273,7 +274,7 @@ impl BrokerError {
     /// Returns the error message, followed by the remedy.
     pub fn message(&self) -> String {
         match self.reason().remedy() {
-            _ if matches!(self, BrokerError::Told { .. }) => self.to_string(),
+            _ if matches!(self, BrokerError::Remote { .. }) => self.to_string(),
             "" => self.to_string(),
             remedy => format!("{self}: {remedy}"),
         }
@@ -286,9 +287,9 @@ impl BrokerError {
             BrokerError::Setting { name, .. } => Some(name),
             BrokerError::Name { field, .. } => Some(field),
             BrokerError::Batch(_) => Some("batch"),
-            BrokerError::Refused { refusal, .. } => refusal.field(),
-            BrokerError::Metadata(refused) => refused.field(),
-            BrokerError::Group(refusal) => refusal.field(),
+            BrokerError::Rejected { rejection, .. } => rejection.field(),
+            BrokerError::Metadata(rejected) => rejected.field(),
+            BrokerError::Group(rejection) => rejection.field(),
             _ => None,
         }
     }
@@ -305,14 +306,14 @@ impl BrokerError {
                 source: TierError::DataLoss { range, .. },
                 ..
             } => Some(range),
-            BrokerError::Told { lost, .. } => lost.as_ref(),
+            BrokerError::Remote { lost, .. } => lost.as_ref(),
             _ => None,
         }
     }
 
     /// Returns the machine-readable error details, by name.
-    pub fn facts(&self) -> ErrorDetails {
-        let mut facts = match self {
+    pub fn details(&self) -> ErrorDetails {
+        let mut details = match self {
             BrokerError::TopicNotFound { topic, nearest } => {
                 vec![("topic", topic.clone()), ("nearest", nearest.join(","))]
             }
@@ -328,14 +329,14 @@ impl BrokerError {
                 ("partition", partition.to_string()),
                 ("partitions", partitions.to_string()),
             ],
-            BrokerError::LedElsewhere {
+            BrokerError::NotLeader {
                 leader, address, ..
             }
-            | BrokerError::CoordinatedElsewhere { leader, address } => vec![
+            | BrokerError::NotCoordinator { leader, address } => vec![
                 ("leader", leader.to_string()),
                 ("leader_address", address.clone()),
             ],
-            BrokerError::Refused { refusal, .. } => refusal.details(),
+            BrokerError::Rejected { rejection, .. } => rejection.details(),
             BrokerError::WrongEpoch { actual, .. } => vec![("leader_epoch", actual.0.to_string())],
             BrokerError::OffsetOutOfRange { start, end, .. } => vec![
                 ("log_start_offset", start.to_string()),
@@ -345,24 +346,24 @@ impl BrokerError {
                 source: TierError::DataLoss { object, .. } | TierError::Damaged { object, .. },
                 ..
             } => vec![("object", object.clone())],
-            BrokerError::Metadata(refused) => refused.details(),
+            BrokerError::Metadata(rejected) => rejected.details(),
             BrokerError::CreditExceeded { credit, .. } => {
                 vec![("credit_bytes", credit.to_string())]
             }
             _ => Vec::new(),
         };
-        if let BrokerError::Told { .. } = self {
-            return facts;
+        if let BrokerError::Remote { .. } = self {
+            return details;
         }
         if let Some(range) = self.lost() {
-            facts.push(("from_offset", range.start.to_string()));
-            facts.push(("to_offset", range.end.to_string()));
+            details.push(("from_offset", range.start.to_string()));
+            details.push(("to_offset", range.end.to_string()));
         }
         if let BrokerError::PartitionOffline { topic, partition }
-        | BrokerError::LedElsewhere {
+        | BrokerError::NotLeader {
             topic, partition, ..
         }
-        | BrokerError::Refused {
+        | BrokerError::Rejected {
             topic, partition, ..
         }
         | BrokerError::OffsetOutOfRange {
@@ -378,10 +379,10 @@ impl BrokerError {
             topic, partition, ..
         } = self
         {
-            facts.push(("topic", topic.clone()));
-            facts.push(("partition", partition.to_string()));
+            details.push(("topic", topic.clone()));
+            details.push(("partition", partition.to_string()));
         }
-        facts
+        details
     }
 }
 

@@ -8,6 +8,7 @@ mod admin;
 mod cluster;
 mod fetch;
 mod forwarded;
+mod full_disk;
 mod group;
 mod health;
 mod metrics;
@@ -16,7 +17,6 @@ mod positions;
 mod produce;
 mod reassign;
 mod replicas;
-mod room;
 mod route;
 mod tier;
 mod validate;
@@ -28,16 +28,16 @@ use std::sync::atomic::AtomicU64;
 pub use admin::{TopicChange, TopicPlan};
 pub use fetch::FetchRequest;
 pub use group::{
-    Beginning, ClassicJoin, GroupView, Lag, PartitionView, ReadElsewhere, Reset, ResetTo,
+    ClassicJoin, GroupView, Lag, OffsetReset, PartitionView, RemoteRead, ResetTo, StartPositions,
 };
 use headwater_core::ids::{BrokerId, ClusterId};
 use headwater_core::metadata::{Image, Topic};
 use headwater_core::names::TopicName;
 use headwater_log::Now;
-pub use produce::{ProduceRequest, Produced, RecordsRequest};
+pub use produce::{ProduceRequest, ProduceResult, RecordsRequest};
 pub use tier::PartitionTier;
 use tokio::sync::{Mutex, watch};
-pub use verify::{Verified, VerifyEvent};
+pub use verify::{VerifyEvent, VerifySummary};
 
 use crate::auth::{Action, Authorizer, Principal, Resource};
 use crate::clock::Clock;
@@ -49,9 +49,9 @@ use crate::group::Groups;
 use crate::memory::Memory;
 use crate::metadata::MetadataHandle;
 use crate::metrics::Metrics;
-pub use crate::partition::fetch::{FetchEntry, FetchedPartition, Payload, ReadTerms};
+pub use crate::partition::fetch::{FetchEntry, FetchParams, FetchedPartition, Payload};
 use crate::partition::registry::Registry;
-pub use crate::partition::route::{Elsewhere, Route};
+pub use crate::partition::route::{RemotePartition, Route};
 use crate::partition::tail::TailCache;
 use crate::peer::forward::Forwarding;
 use crate::session::Session;
@@ -127,11 +127,11 @@ pub struct Broker {
 struct Shared {
     /// Serializes timestamp lookups on disk. Lookups in the tier are queued separately, because
     /// they have a time limit and a disk lookup may read for a long time.
-    searching: Arc<Mutex<()>>,
-    opening: fetch::Openings,
-    validations: validate::Validations,
+    timestamp_lookup_lock: Arc<Mutex<()>>,
+    decode_permits: fetch::DecodePermits,
+    validations: validate::ValidationPermits,
     /// Held while the feature level is raised to allow more producers.
-    raising: Arc<Mutex<()>>,
+    feature_level_lock: Arc<Mutex<()>>,
     tails: TailCache,
     missing_topics: MissingTopics,
     next_stream: AtomicU64,

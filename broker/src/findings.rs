@@ -65,11 +65,11 @@ impl Finding {
     }
 
     /// Rewords a finding about lost writes for a cluster, where only partitions without another replica have lost records.
-    pub fn in_cluster(self, image: &Image, own: BrokerId, cause: &str) -> Finding {
+    pub fn in_cluster(self, image: &Image, own_id: BrokerId, cause: &str) -> Finding {
         if image.brokers().count() < 2 {
             return self;
         }
-        let is_only_copy = |partition: &Partition| partition.replicas == [own];
+        let is_only_copy = |partition: &Partition| partition.replicas == [own_id];
         let topics = image
             .all_topics()
             .filter(|it| it.partitions.iter().any(is_only_copy));
@@ -98,7 +98,7 @@ impl Finding {
         Finding::new(
             FindingReason::DataLoss,
             format!("{topic}/{partition}"),
-            format!("records {} cannot be read", shown(range)),
+            format!("records {} cannot be read", format_range(range)),
         )
     }
 
@@ -109,7 +109,7 @@ impl Finding {
         range: &Range<Offset>,
         object: &str,
     ) -> Finding {
-        let range = shown(range);
+        let range = format_range(range);
         Finding::new(
             FindingReason::TierObjectLost,
             format!("{topic}/{partition}"),
@@ -120,7 +120,7 @@ impl Finding {
     }
 }
 
-fn shown(range: &Range<Offset>) -> String {
+fn format_range(range: &Range<Offset>) -> String {
     format!("{} to {}", range.start, range.end.get().saturating_sub(1))
 }
 
@@ -159,8 +159,8 @@ impl Findings {
 
     /// Removes the findings of a repaired fault.
     pub fn remove(&self, reason: FindingReason, subject: &str) {
-        let is_meant = |finding: &Finding| finding.reason == reason && finding.subject == subject;
-        self.0.lock().retain(|finding| !is_meant(finding));
+        let matches = |finding: &Finding| finding.reason == reason && finding.subject == subject;
+        self.0.lock().retain(|finding| !matches(finding));
     }
 
     /// Removes the findings whose cause no longer exists.

@@ -38,30 +38,30 @@ pub const REQUEST_BYTES_MAX: usize = MESSAGE_BYTES_MAX as usize + 64 * 1024;
 pub const READ_REQUEST_BYTES_MAX: usize = 4 << 20;
 
 /// Maximum number of queries queued for one group coordinator, and processed in one step.
-pub const COORDINATOR_QUESTIONS_MAX: usize = 1_024;
+pub const COORDINATOR_QUERIES_MAX: usize = 1_024;
 /// Interval at which a coordinator checks its timers. Sessions last at least a second.
 pub const COORDINATOR_TICK: Duration = Duration::from_millis(250);
 /// Maximum time that a query waits for a coordinator to start.
 pub const COORDINATOR_WAIT: Duration = Duration::from_secs(5);
 /// Time for which a coordinator rejects all queries after failing to write or read its log, before
 /// it retries.
-pub const COORDINATOR_PAUSE: Duration = Duration::from_millis(200);
+pub const COORDINATOR_BACKOFF: Duration = Duration::from_millis(200);
 /// Read size when a coordinator replays its log.
 pub const COORDINATOR_READ_BYTES: usize = 4 << 20;
 
 /// Interval at which all groups are sampled for metrics and findings.
-pub const GROUP_LOOK_INTERVAL: Duration = Duration::from_secs(15);
+pub const GROUP_SAMPLE_INTERVAL: Duration = Duration::from_secs(15);
 /// Timeout for backing up committed offsets to the tier.
 pub const GROUP_BACKUP_TIMEOUT: Duration = Duration::from_secs(10);
 /// Once the disk is full, group records may use the reserve divided by this. Active consumers'
 /// offsets are worth the space; the rest is kept for operations that free space.
-pub const GROUPS_RESERVE_SHARE: u64 = 4;
+pub const GROUPS_RESERVE_DIVISOR: u64 = 4;
 
 /// Minimum time between a coordinator's warnings about the groups' memory limit.
 pub const GROUP_MEMORY_WARNING_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Number of groups that a coordinator lists in one step during sampling.
-pub const GROUPS_PER_LOOK: usize = 500;
+pub const GROUP_SAMPLE_PAGE_SIZE: usize = 500;
 /// Local size above which a topic with `cleanup_policy: compact` raises a finding.
 pub const COMPACT_BYTES_TOLERATED: u64 = 10 * GIB;
 
@@ -71,7 +71,7 @@ pub const GROUP_SERIES_MAX: usize = 10_000;
 /// Length of the window over which groups are observed before they are evaluated.
 pub const GROUP_WINDOW: Duration = Duration::from_secs(300);
 /// More rebalances than this in one [`GROUP_WINDOW`] raise a finding.
-pub const GROUP_ASSIGNMENTS_PER_WINDOW_MAX: u64 = 30;
+pub const GROUP_REBALANCES_PER_WINDOW_MAX: u64 = 30;
 /// Maximum number of reported group findings.
 pub const GROUP_FINDINGS_MAX: usize = 100;
 
@@ -118,7 +118,7 @@ pub const DECODED_BYTES_MAX: usize = MESSAGE_BYTES_MAX as usize;
 /// Maximum number of batches decoded concurrently for responses. Each takes its decoded size again
 /// plus up to 28 MiB for its codec, outside the response budget. Encoding a response takes longer
 /// than decoding its batches.
-pub const OPENINGS_MAX: usize = 2;
+pub const CONCURRENT_DECODES_MAX: usize = 2;
 
 /// Maximum decompressed size of a produced batch that is validated on the async runtime, in about a
 /// millisecond at most.
@@ -136,11 +136,11 @@ pub const VALIDATE_BUFFERED_BYTES_MAX: usize = 8 << 20;
 pub const VALIDATIONS_MAX: usize = 4;
 /// The codec's window in a streamed validation is at most the memory limit divided by this. Zstd's
 /// largest is 128 MiB.
-pub const VALIDATE_WINDOW_SHARE: u64 = 4;
+pub const VALIDATE_WINDOW_DIVISOR: u64 = 4;
 
 /// Maximum time that a reader may hold the overdraft slot of the response budget while another
 /// waits for it. A healthy reader consumes the largest response in a second.
-pub const BEYOND_TAKEN_MAX: Duration = Duration::from_secs(10);
+pub const OVERDRAFT_HOLD_MAX: Duration = Duration::from_secs(10);
 
 /// Maximum number of plain records and headers in one message, in either direction. Each takes a
 /// hundred bytes of memory, regardless of its content.
@@ -150,7 +150,7 @@ pub const PLAIN_RECORDS_MAX: usize = 100_000;
 pub const FETCH_STARVED_BYTES: usize = 16 * 1024;
 
 /// Default size of a response with records. By default, clients reject more than 4 MiB.
-pub const ANSWER_BYTES: usize = MIB as usize;
+pub const RESPONSE_BYTES_DEFAULT: usize = MIB as usize;
 
 /// Default heartbeat interval of a subscription.
 pub const HEARTBEAT_DEFAULT: Duration = Duration::from_secs(5);
@@ -180,13 +180,13 @@ pub const REPAIR_INTERVAL: Duration = Duration::from_secs(1);
 /// however large.
 pub const REPLICATION_BYTES: usize = MIB as usize;
 /// Maximum number of partitions in one replication response.
-pub const REPLICATION_PARTITIONS_PER_ANSWER: usize = 1_024;
+pub const REPLICATION_PARTITIONS_PER_RESPONSE: usize = 1_024;
 /// Maximum size of a replication response: the largest batch after other batches, plus the
 /// per-partition fields.
-pub const REPLICATION_ANSWER_BYTES_MAX: usize = REQUEST_BYTES_MAX + 2 * REPLICATION_BYTES;
+pub const REPLICATION_RESPONSE_BYTES_MAX: usize = REQUEST_BYTES_MAX + 2 * REPLICATION_BYTES;
 /// Maximum number of responses from one leader that the replicas have not yet processed. One is
 /// read while the other is written.
-pub const REPLICATION_ANSWERS_AT_ONCE: usize = 2;
+pub const REPLICATION_RESPONSES_IN_FLIGHT: usize = 2;
 /// A fetch response that takes longer to arrive releases its memory to other leaders' responses.
 pub const REPLICATION_RECEIVE_STALL: Duration = Duration::from_millis(250);
 /// The smallest HTTP/2 window for fetch responses, which allows 128 MiB/s at a round trip of 1 ms.
@@ -201,28 +201,28 @@ pub const REPLICATION_REQUESTS_WAITING_MAX: usize = 64;
 /// carry it.
 pub const REPLICATION_HIGH_WATERMARK_DELAY: Duration = Duration::from_millis(500);
 /// Delay before a follower refetches a response that it could not append because its disk was full.
-pub const REPLICATION_ASK_AGAIN: Duration = Duration::from_secs(1);
+pub const REPLICATION_REFETCH_DELAY: Duration = Duration::from_secs(1);
 /// Initial backoff before a closed replication stream is reopened.
-pub const REPLICATION_PAUSE_MIN: Duration = Duration::from_millis(20);
+pub const REPLICATION_BACKOFF_MIN: Duration = Duration::from_millis(20);
 /// Maximum backoff before a closed replication stream is reopened.
-pub const REPLICATION_PAUSE_MAX: Duration = Duration::from_secs(1);
+pub const REPLICATION_BACKOFF_MAX: Duration = Duration::from_secs(1);
 
 /// Maximum size of a response to a forwarded request, sized for a group's members with their
 /// metadata.
-pub const FORWARD_ANSWER_BYTES_MAX: usize = 64 << 20;
+pub const FORWARD_RESPONSE_BYTES_MAX: usize = 64 << 20;
 /// Fits a classic group's 6 MiB of assignments even in the legacy JSON encoding, which needs up to four bytes for one.
 pub const FORWARD_GROUP_REQUEST_BYTES_MAX: usize = 32 << 20;
 /// Time that a stream waits for a partition's next leader before it reports an error. An election
 /// takes a few seconds.
 pub const LEADER_WAIT: Duration = Duration::from_secs(15);
 /// Polling interval during [`LEADER_WAIT`].
-pub const LEADER_LOOK_INTERVAL: Duration = Duration::from_millis(200);
+pub const LEADER_POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Timeout of a forwarded request, in addition to the requested wait for data.
 pub const FORWARD_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum number of messages that a shard receives before it steps its replicas. Bounds the
 /// latency of the first one.
-pub const SHARD_MESSAGES_PER_TURN_MAX: usize = 1_024;
+pub const SHARD_MESSAGES_PER_STEP_MAX: usize = 1_024;
 
 /// Time that an idle shard sleeps.
 pub const SHARD_TICK: Duration = Duration::from_millis(100);
@@ -250,7 +250,7 @@ pub const TIER_READ_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Tier reads share the response budget divided by this, so that the rest stays available while
 /// they wait for the store.
-pub const COLD_BUDGET_PART: u64 = 4;
+pub const COLD_BUDGET_DIVISOR: u64 = 4;
 
 /// Timeout at startup for checking that the object store is usable as a tier.
 pub const TIER_PROBE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -270,7 +270,7 @@ pub const TIER_WAKE_DELAY: Duration = Duration::from_millis(20);
 pub const TIER_PARTITIONS_PER_TICK_MAX: usize = 1_000;
 
 /// Maximum concurrent requests to shards for partitions' tier views.
-pub const TIER_VIEWS_AT_ONCE: usize = 128;
+pub const TIER_CONCURRENT_VIEWS_MAX: usize = 128;
 
 /// Maximum number of segments that are uploading or waiting for an upload slot, over all
 /// partitions. Bounds the memory of a broker that takes over many partitions.
@@ -293,7 +293,7 @@ pub const TIER_OBJECTS_PER_STEP: usize = 1_000;
 
 /// Interval at which the tier checks an idle partition for settings, retention and garbage
 /// collection.
-pub const TIER_LOOK_INTERVAL: Duration = Duration::from_secs(10);
+pub const TIER_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Duration of object store failures after which a finding is raised.
 pub const TIER_FAILING_TOLERATED: Duration = Duration::from_secs(30);
@@ -307,10 +307,10 @@ pub const SYNC_MARKS_IDLE: Duration = Duration::from_millis(50);
 /// Each of a shard journal's two blocks takes the disk size divided by this and by the number of
 /// shards, within the bounds below. For each full block, the segments it covers are synced once
 /// more, so larger blocks mean fewer syncs.
-pub const JOURNAL_DISK_SHARE: u64 = 128;
-/// See [`JOURNAL_DISK_SHARE`].
+pub const JOURNAL_DISK_DIVISOR: u64 = 128;
+/// See [`JOURNAL_DISK_DIVISOR`].
 pub const JOURNAL_BLOCK_BYTES_MIN: u64 = 1 << 20;
-/// See [`JOURNAL_DISK_SHARE`].
+/// See [`JOURNAL_DISK_DIVISOR`].
 pub const JOURNAL_BLOCK_BYTES_MAX: u64 = 64 << 20;
 
 /// Upper bound on the segments that wait for a checkpoint of a shard's journal, whose descriptors
@@ -350,10 +350,10 @@ pub const INCARNATION_CONFIRM_INTERVAL: Duration = Duration::from_secs(60);
 pub const CLOCK_JUMP_MAX: Duration = Duration::from_secs(600);
 
 /// A single broker that was down for longer than this does not trust its wall clock immediately.
-pub const CLOCK_OFF_MAX: Duration = Duration::from_secs(24 * 3600);
+pub const CLOCK_DOWNTIME_MAX: Duration = Duration::from_secs(24 * 3600);
 
 /// Pause of time-based retention after either anomaly, so that an operator can check the clock.
-pub const CLOCK_DOUBT: Duration = Duration::from_secs(3600);
+pub const CLOCK_ANOMALY_PAUSE: Duration = Duration::from_secs(3600);
 
 /// Maximum size of a Kafka produce request, which holds batches for many partitions. Clients send
 /// at most 1 MiB by default. Kafka has the same limit.
@@ -364,14 +364,14 @@ pub const KAFKA_PRODUCE_BYTES_MIN: u64 = 2 * MESSAGE_BYTES_MAX;
 
 /// Bytes of a Kafka request that are read before memory is reserved. They count as part of each
 /// connection's cost.
-pub const KAFKA_FREE_BYTES: usize = 16 << 10;
+pub const KAFKA_UNRESERVED_BYTES: usize = 16 << 10;
 
 /// Idle timeout of a Kafka connection; a live client can reconnect. Kafka's own clients close idle
 /// connections a minute earlier.
 pub const KAFKA_IDLE_MAX: Duration = Duration::from_secs(600);
 
 /// Maximum concurrent offset lookups for one Kafka request. Each may wait for the tier.
-pub const KAFKA_LOOKUPS_AT_ONCE: usize = 256;
+pub const KAFKA_CONCURRENT_LOOKUPS_MAX: usize = 256;
 
 /// Timeout for receiving the rest of a request once it holds memory that others need. Clients time
 /// out after as long.
@@ -379,11 +379,11 @@ pub const KAFKA_STALL_MAX: Duration = Duration::from_secs(30);
 
 /// Maximum number of responses queued on a Kafka connection. Beyond it the broker stops reading
 /// requests.
-pub const KAFKA_ANSWERS_WAITING_MAX: usize = 1_024;
+pub const KAFKA_RESPONSES_WAITING_MAX: usize = 1_024;
 
 /// Maximum number of producer and partition pairs with a rejected batch that one Kafka connection
 /// tracks, 33 bytes each.
-pub const KAFKA_REFUSED_PRODUCERS_MAX: usize = REQUEST_PARTITIONS_MAX;
+pub const KAFKA_REJECTED_PRODUCERS_MAX: usize = REQUEST_PARTITIONS_MAX;
 
 /// HTTP/2 stream window, large enough never to stall a batch of ordinary size.
 pub const HTTP2_STREAM_WINDOW_BYTES: u32 = 8 << 20;
@@ -399,13 +399,13 @@ pub const HTTP2_FRAME_BYTES: u32 = 1 << 20;
 pub const QUORUM_REQUEST_BYTES_MAX: usize = IMAGE_BYTES_MAX + (1 << 20);
 
 /// Time that a stopping broker waits for its leaderships to be transferred.
-pub const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(3);
+pub const LEADERSHIP_TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Time for a stopping broker to transfer the quorum's leadership. An election would take no longer.
 pub const RESIGN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Interval at which a broker checks whether it is fenced.
-pub const FENCED_LOOK_INTERVAL: Duration = Duration::from_millis(250);
+pub const FENCED_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Backoff before a broker retries reporting its log end offsets to the metadata.
 pub const LOG_ENDS_RETRY: Duration = Duration::from_secs(1);
@@ -504,7 +504,7 @@ pub const ACCEPT_BACKLOG: u32 = 4_096;
 /// process that was told to stop has exited by then, or never will.
 pub const DIRECTORY_WAIT: Duration = Duration::from_secs(120);
 /// Polling interval during [`DIRECTORY_WAIT`].
-pub const DIRECTORY_LOOK_INTERVAL: Duration = Duration::from_millis(500);
+pub const DIRECTORY_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Time that a stopping embedded broker waits for its last threads to release the data directory.
 /// They may be starved of CPU.

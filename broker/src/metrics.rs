@@ -49,7 +49,7 @@ pub struct Metrics {
     produced: Traffic,
     fetched: Traffic,
     /// Produced batches that were rejected.
-    refused: Counter,
+    rejected: Counter,
     errors: Family<ReasonLabel, Counter>,
     request_seconds: Family<MethodLabel, Histogram>,
     append_seconds: Histogram,
@@ -80,7 +80,7 @@ pub struct Metrics {
     pub storage_full: Gauge,
     pub connections: Gauge,
     /// Connections rejected because of the connection limit.
-    pub connections_refused: Counter,
+    pub connections_rejected: Counter,
     /// Memory reserved for produce requests that are not yet acknowledged.
     pub produce_in_flight_bytes: Gauge,
     /// Memory reserved for fetch responses that are not yet sent.
@@ -127,8 +127,8 @@ struct Traffic {
 #[derive(Clone, Debug)]
 struct Recovery {
     scanned_bytes: Counter,
-    cut_bytes: Counter,
-    cut_partitions: Counter,
+    truncated_bytes: Counter,
+    truncated_partitions: Counter,
     damaged_ranges: Counter,
     /// Summed over the threads that open logs.
     seconds: Counter<f64, std::sync::atomic::AtomicU64>,
@@ -137,121 +137,123 @@ struct Recovery {
 impl Metrics {
     /// Creates and registers all metrics.
     pub fn register(registry: &mut Registry) -> Metrics {
-        let ours = &mut Names(registry.sub_registry_with_prefix("headwater"));
+        let registrar = &mut Registrar(registry.sub_registry_with_prefix("headwater"));
         let build: Family<VersionLabel, Gauge> =
-            ours.add("build_info", "Always 1; the version is in the label");
+            registrar.add("build_info", "Always 1; the version is in the label");
         let version = env!("CARGO_PKG_VERSION");
         build.get_or_create(&VersionLabel { version }).set(1);
         let metrics = Metrics {
-            produced: Traffic::register(ours, "produced", "appended for clients"),
-            fetched: Traffic::register(ours, "fetched", "sent to clients"),
-            refused: ours.add("refused_batches", "Produced batches that were rejected"),
-            errors: ours.add("errors", "Errors returned to clients, by reason"),
-            request_seconds: ours.add_seconds(
+            produced: Traffic::register(registrar, "produced", "appended for clients"),
+            fetched: Traffic::register(registrar, "fetched", "sent to clients"),
+            rejected: registrar.add("refused_batches", "Produced batches that were rejected"),
+            errors: registrar.add("errors", "Errors returned to clients, by reason"),
+            request_seconds: registrar.add_seconds(
                 "request_duration",
                 "Time from a gRPC call's arrival to its response, by method; excludes streams",
                 Family::new_with_constructor(latency_histogram),
             ),
-            append_seconds: ours.add_seconds(
+            append_seconds: registrar.add_seconds(
                 "append_duration",
                 "Time to append one step's batches to a partition, excluding the sync",
                 latency_histogram(),
             ),
-            sync_seconds: ours.add_seconds(
+            sync_seconds: registrar.add_seconds(
                 "sync_duration",
                 "Duration of one group commit, which syncs several partitions together",
                 latency_histogram(),
             ),
-            sync_partitions: ours.add_as(
+            sync_partitions: registrar.add_as(
                 "sync_partitions",
                 "Partitions synced in one group commit",
                 Histogram::new(exponential_buckets(1.0, 2.0, 12)),
             ),
-            recovery: Recovery::register(ours),
-            segments_deleted: ours.add("segments_deleted", "Segments deleted from the local disk"),
-            deleted_bytes: ours.add_bytes(
+            recovery: Recovery::register(registrar),
+            segments_deleted: registrar
+                .add("segments_deleted", "Segments deleted from the local disk"),
+            deleted_bytes: registrar.add_bytes(
                 "segments_deleted",
                 "Bytes of segments deleted from the local disk",
             ),
-            topics: ours.add("topics", "Topics in the cluster"),
-            partitions: ours.add("partitions", "Partitions with a replica on this broker"),
-            leaders: ours.add("leaders", "Partitions that this broker leads"),
-            partitions_offline: ours.add(
+            topics: registrar.add("topics", "Topics in the cluster"),
+            partitions: registrar.add("partitions", "Partitions with a replica on this broker"),
+            leaders: registrar.add("leaders", "Partitions that this broker leads"),
+            partitions_offline: registrar.add(
                 "partitions_offline",
                 "Partitions whose log could not be opened",
             ),
-            quorum_leader: ours.add(
+            quorum_leader: registrar.add(
                 "quorum_leader",
                 "1 while this broker leads the metadata quorum",
             ),
-            log_bytes: ours.add_bytes("log", "Bytes of all segments on this broker's disk"),
-            segments: ours.add("segments", "Segments on this broker's disk"),
-            disk_free_bytes: ours.add_bytes(
+            log_bytes: registrar.add_bytes("log", "Bytes of all segments on this broker's disk"),
+            segments: registrar.add("segments", "Segments on this broker's disk"),
+            disk_free_bytes: registrar.add_bytes(
                 "disk_free",
                 "Free bytes on the data directory's file system",
             ),
-            disk_size_bytes: ours
+            disk_size_bytes: registrar
                 .add_bytes("disk_size", "Size of the data directory's file system"),
-            storage_full: ours.add(
+            storage_full: registrar.add(
                 "storage_full",
                 "1 while produce requests are rejected with STORAGE_FULL",
             ),
-            connections: ours.add("connections", "Open client connections"),
-            connections_refused: ours.add(
+            connections: registrar.add("connections", "Open client connections"),
+            connections_rejected: registrar.add(
                 "connections_refused",
                 "Connections rejected because the connection limit was reached",
             ),
-            produce_in_flight_bytes: ours.add_bytes(
+            produce_in_flight_bytes: registrar.add_bytes(
                 "produce_in_flight",
                 "Bytes of memory reserved for client requests that were received and not \
                      yet acknowledged",
             ),
-            fetch_in_flight_bytes: ours.add_bytes(
+            fetch_in_flight_bytes: registrar.add_bytes(
                 "fetch_in_flight",
                 "Bytes of memory reserved for fetch responses that are not yet sent",
             ),
-            groups_memory_bytes: ours.add_bytes(
+            groups_memory_bytes: registrar.add_bytes(
                 "groups_memory",
                 "Estimated memory of the consumer groups that this broker coordinates",
             ),
-            findings: FindingMetrics::register(ours),
-            cluster: ClusterMetrics::register(ours),
-            tier_segments_uploaded: ours.add(
+            findings: FindingMetrics::register(registrar),
+            cluster: ClusterMetrics::register(registrar),
+            tier_segments_uploaded: registrar.add(
                 "tier_segments_uploaded",
                 "Segments uploaded to the tier and verified",
             ),
-            tier_uploaded_bytes: ours.add_bytes(
+            tier_uploaded_bytes: registrar.add_bytes(
                 "tier_uploaded",
                 "Bytes of segments uploaded to the tier and verified",
             ),
-            tier_read_bytes: ours.add_bytes(
+            tier_read_bytes: registrar.add_bytes(
                 "tier_read",
                 "Bytes of batches read from the tier for clients",
             ),
-            tier_objects_deleted: ours.add(
+            tier_objects_deleted: registrar.add(
                 "tier_objects_deleted",
                 "Unreferenced objects deleted from the tier",
             ),
-            tier_problems: ours.add(
+            tier_problems: registrar.add(
                 "tier_problems",
                 "Tier objects that a verification found missing or altered",
             ),
-            tier_backlog_bytes: ours.add_bytes(
+            tier_backlog_bytes: registrar.add_bytes(
                 "tier_backlog",
                 "Bytes of sealed segments that await upload to the tier",
             ),
-            tier_backlog_segments: ours.add(
+            tier_backlog_segments: registrar.add(
                 "tier_backlog_segments",
                 "Sealed segments that await upload to the tier",
             ),
-            tier_backlog_age_seconds: ours.add_seconds(
+            tier_backlog_age_seconds: registrar.add_seconds(
                 "tier_backlog_age",
                 "Age of the oldest sealed segment that awaits upload to the tier",
                 Gauge::default(),
             ),
-            groups: GroupMetrics::register(ours),
-            tier_unreachable: ours.add("tier_unreachable", "1 while object store requests fail"),
-            tier_cache_bytes: ours.add_bytes(
+            groups: GroupMetrics::register(registrar),
+            tier_unreachable: registrar
+                .add("tier_unreachable", "1 while object store requests fail"),
+            tier_cache_bytes: registrar.add_bytes(
                 "tier_cache",
                 "Bytes of tier data and metadata cached in memory",
             ),
@@ -265,7 +267,7 @@ impl Metrics {
         if appended {
             self.produced.observe(records.into(), 1, bytes);
         } else {
-            self.refused.inc();
+            self.rejected.inc();
         }
     }
 
@@ -302,9 +304,9 @@ impl Metrics {
     pub fn observe_recovery(&self, report: &RecoveryReport, elapsed: Duration) {
         let recovery = &self.recovery;
         recovery.scanned_bytes.inc_by(report.scanned_bytes);
-        if let Some(cut) = &report.truncation {
-            recovery.cut_partitions.inc();
-            recovery.cut_bytes.inc_by(cut.bytes);
+        if let Some(truncation) = &report.truncation {
+            recovery.truncated_partitions.inc();
+            recovery.truncated_bytes.inc_by(truncation.bytes);
         }
         recovery.damaged_ranges.inc_by(report.damaged.len() as u64);
         recovery.seconds.inc_by(elapsed.as_secs_f64());
@@ -312,9 +314,9 @@ impl Metrics {
 }
 
 /// Creates metrics and registers them under their names.
-struct Names<'a>(&'a mut Registry);
+struct Registrar<'a>(&'a mut Registry);
 
-impl Names<'_> {
+impl Registrar<'_> {
     fn add<M: Metric + Clone + Default>(&mut self, name: impl Into<String>, help: &str) -> M {
         self.add_as(name, help, M::default())
     }
@@ -339,11 +341,17 @@ impl Names<'_> {
 }
 
 impl Traffic {
-    fn register(ours: &mut Names<'_>, way: &str, done: &str) -> Traffic {
+    fn register(registrar: &mut Registrar<'_>, direction: &str, description: &str) -> Traffic {
         Traffic {
-            records: ours.add(format!("{way}_records"), &format!("Records {done}")),
-            batches: ours.add(format!("{way}_batches"), &format!("Batches {done}")),
-            bytes: ours.add_bytes(way, &format!("Bytes of batches {done}")),
+            records: registrar.add(
+                format!("{direction}_records"),
+                &format!("Records {description}"),
+            ),
+            batches: registrar.add(
+                format!("{direction}_batches"),
+                &format!("Batches {description}"),
+            ),
+            bytes: registrar.add_bytes(direction, &format!("Bytes of batches {description}")),
         }
     }
 
@@ -355,22 +363,23 @@ impl Traffic {
 }
 
 impl Recovery {
-    fn register(ours: &mut Names<'_>) -> Recovery {
+    fn register(registrar: &mut Registrar<'_>) -> Recovery {
         Recovery {
-            scanned_bytes: ours.add_bytes("recovery_scanned", "Bytes scanned during log recovery"),
-            cut_bytes: ours.add_bytes(
+            scanned_bytes: registrar
+                .add_bytes("recovery_scanned", "Bytes scanned during log recovery"),
+            truncated_bytes: registrar.add_bytes(
                 "recovery_cut",
                 "Bytes truncated above sync marks during log recovery",
             ),
-            cut_partitions: ours.add(
+            truncated_partitions: registrar.add(
                 "recovery_cut_partitions",
                 "Partitions whose log was truncated above its sync mark during recovery",
             ),
-            damaged_ranges: ours.add(
+            damaged_ranges: registrar.add(
                 "recovery_damaged_ranges",
                 "Damaged offset ranges found below sync marks during log recovery",
             ),
-            seconds: ours.add_seconds(
+            seconds: registrar.add_seconds(
                 "recovery_duration",
                 "Time spent opening logs, summed over threads",
                 Counter::default(),

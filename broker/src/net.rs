@@ -5,7 +5,7 @@ mod accept;
 mod connection;
 mod listeners;
 
-pub(crate) use accept::{Incoming, Places};
+pub(crate) use accept::{ConnectionLimit, Incoming};
+pub use connection::CloseHandle;
 pub(crate) use connection::Connection;
-pub use connection::Cutoff;
 pub use listeners::{INTERNAL_LISTENER, KAFKA_LISTENER, Listeners};

@@ -25,8 +25,8 @@ pub fn main() -> ExitCode {
         Err(error) => return fail(USAGE, &error.into()),
     };
     if args.print_config {
-        let told = io::stdout().write_all(print(&raw, &settings).as_bytes());
-        return told.map_or_else(|error| fail(FAILED, &error.into()), |()| STOPPED.into());
+        let written = io::stdout().write_all(print(&raw, &settings).as_bytes());
+        return written.map_or_else(|error| fail(FAILED, &error.into()), |()| STOPPED.into());
     }
     match serve(settings) {
         Ok(()) => STOPPED.into(),
@@ -36,7 +36,7 @@ pub fn main() -> ExitCode {
 
 fn read(args: &Args) -> Result<(RawConfig, Settings), ConfigError> {
     let raw = RawConfig::read(&args.layers(std::env::vars_os())?)?;
-    let settings = Settings::parse(&raw, &Machine::this()?)?;
+    let settings = Settings::parse(&raw, &Machine::detect()?)?;
     Ok((raw, settings))
 }
 

@@ -66,32 +66,37 @@ pub struct Plan {
 /// A planned recovery. Holds the lock of the data directory.
 pub struct Recovery {
     dir: PathBuf,
-    own: BrokerId,
+    own_id: BrokerId,
     survivor: Survivor,
 }
 
 impl Recovery {
     /// Locks and reads a data directory.
     pub fn open(dir: &Path) -> anyhow::Result<Recovery> {
-        let shown = dir.display();
+        let path = dir.display();
         ensure!(
             dir.join("identity").is_file(),
-            "{shown} is not a broker's data directory; check --data-dir"
+            "{path} is not a broker's data directory; check --data-dir"
         );
         let disk = OsDisk::open(dir);
-        let disk = disk.with_context(|| format!("cannot lock {shown}; stop its broker first"))?;
+        let disk = disk.with_context(|| format!("cannot lock {path}; stop its broker first"))?;
         let disk: Arc<dyn Disk> = Arc::new(disk);
         let identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())?;
         ensure!(
             Format::detect(&*disk) == Some(Format::Quorum),
-            "{shown} has no readable quorum log; a single broker needs no recovery"
+            "{path} has no readable quorum log; a single broker needs no recovery"
         );
         let survivor = Survivor::open(disk)?;
-        let own = identity.broker();
-        let own = own.filter(|own| survivor.image.broker(*own).is_some());
-        let own = own.context("this broker is retired or has no metadata yet; choose another")?;
+        let own_id = identity.broker();
+        let own_id = own_id.filter(|own_id| survivor.image.broker(*own_id).is_some());
+        let own_id =
+            own_id.context("this broker is retired or has no metadata yet; choose another")?;
         let dir = dir.to_owned();
-        Ok(Recovery { dir, own, survivor })
+        Ok(Recovery {
+            dir,
+            own_id,
+            survivor,
+        })
     }
 
     /// Whether the metadata references objects in a tier.
@@ -112,12 +117,13 @@ impl Recovery {
             store::redacted(url)
         );
         let heads = image.all_partitions().map(|(key, it)| (key, it.tier));
-        for (key, known) in heads.collect::<Vec<_>>() {
+        for (key, current) in heads.collect::<Vec<_>>() {
             let newest = bucket::newest_manifest(&*store, cluster.0, key).await?;
             let Some(head) = newest.found.map(|it| metadata_head(it.head())) else {
                 continue;
             };
-            if known.is_none_or(|known| head.number > known.number && head.end >= known.end) {
+            if current.is_none_or(|current| head.number > current.number && head.end >= current.end)
+            {
                 ensure!(image.set_tier_head(key, head), "invalid manifest: {head:?}");
             }
         }
@@ -127,7 +133,7 @@ impl Recovery {
     /// Computes the effects of the recovery without changing anything.
     pub fn plan(&self) -> Plan {
         let Survivor { image, last, .. } = &self.survivor;
-        let others = image.brokers().filter(|broker| broker.id != self.own);
+        let others = image.brokers().filter(|broker| broker.id != self.own_id);
         let brokers_given_up: Vec<u32> = others.map(|broker| broker.id.0).collect();
         let mut partitions = Vec::new();
         for topic in image.all_topics() {
@@ -135,7 +141,7 @@ impl Recovery {
                 partitions.push(PartitionPlan {
                     topic: topic.name.to_string(),
                     partition: index,
-                    local_copy: local_copy(it, self.own),
+                    local_copy: local_copy(it, self.own_id),
                     tier_end_offset: it.tier.map(|head| head.end.get()),
                 });
             }
@@ -143,10 +149,10 @@ impl Recovery {
         let (commands_for_writes, commands_for_replicas) = commands(image);
         let backup = format!("metadata.before-recovery-{}-{}", last.term, last.index);
         Plan {
-            broker_id: self.own.0,
+            broker_id: self.own_id.0,
             is_needed: !brokers_given_up.is_empty()
                 || self.survivor.is_rejoining
-                || self.survivor.voters != Voters::single(self.own),
+                || self.survivor.voters != Voters::single(self.own_id),
             brokers_given_up,
             term: last.term,
             index: last.index,
@@ -160,17 +166,17 @@ impl Recovery {
     /// Copies the old metadata, then replaces it. After a crash, run the recovery again.
     pub fn apply(self) -> anyhow::Result<()> {
         let backup = self.plan().backup_dir;
-        let image = self.survivor.image.clone().recovered(self.own)?;
+        let image = self.survivor.image.clone().recovered(self.own_id)?;
         let copied = back_up(&self.dir, &backup);
         copied.with_context(|| format!("copying the metadata to {}", backup.display()))?;
-        Ok(self.survivor.form_quorum(self.own, &image)?)
+        Ok(self.survivor.form_quorum(self.own_id, &image)?)
     }
 }
 
-fn local_copy(partition: &Partition, own: BrokerId) -> LocalCopy {
-    if partition.isr.contains(&own) || partition.eligible.contains(&own) {
+fn local_copy(partition: &Partition, own_id: BrokerId) -> LocalCopy {
+    if partition.isr.contains(&own_id) || partition.eligible.contains(&own_id) {
         LocalCopy::Complete
-    } else if partition.replicas.contains(&own) {
+    } else if partition.replicas.contains(&own_id) {
         LocalCopy::OutOfSync
     } else {
         LocalCopy::Absent

@@ -9,8 +9,8 @@
 
 mod directory;
 mod groups;
-mod keep;
 mod partition;
+mod protect;
 mod release;
 mod report;
 mod source;
@@ -33,14 +33,14 @@ pub(crate) use directory::check_finished;
 pub use release::{ReleaseOptions, release};
 pub use report::{
     HoldReport, LoweredOffset, PartitionReport, ProblemReport, RestoreReport, TopicReport,
-    UnreadObject, VanishedTopic,
+    UnreadableObject, VanishedTopic,
 };
-pub(crate) use source::moment;
+pub(crate) use source::format_timestamp;
 
 use crate::tier::store::{self, StoreMetrics, StoreOptions};
-use directory::{Contents, Unfinished};
-use groups::Groups;
-use partition::{Counters, Survey};
+use directory::{DirectoryState, UnfinishedRestore};
+use groups::RestoredGroups;
+use partition::{PartitionScan, ScanProgress};
 use source::Source;
 
 /// Cache for manifests, pages and footers, and for the batches after the newest producer snapshot.
@@ -50,11 +50,11 @@ const CACHE: CacheLimits = CacheLimits {
 };
 
 /// Number of partitions processed concurrently.
-const PARTITIONS_AT_ONCE: usize = 8;
+const PARTITION_CONCURRENCY: usize = 8;
 
 /// Number of producer ids to skip, because the old cluster may have allocated ids that the bucket
 /// does not record.
-const PRODUCER_IDS_PASSED_OVER: i64 = 1_000_000;
+const PRODUCER_ID_GAP: i64 = 1_000_000;
 
 /// The source, destination and options of a restore.
 pub struct RestoreOptions {
@@ -78,7 +78,7 @@ pub struct RestoreOptions {
     /// Called with progress updates.
     pub progress: OnProgress,
     #[doc(hidden)]
-    pub testing: Testing,
+    pub testing: TestHooks,
 }
 
 impl RestoreOptions {
@@ -93,7 +93,7 @@ impl RestoreOptions {
             checksums: false,
             dry_run: false,
             progress: Arc::new(|_| {}),
-            testing: Testing::default(),
+            testing: TestHooks::default(),
         }
     }
 }
@@ -101,7 +101,7 @@ impl RestoreOptions {
 /// Test hooks: a shorter wait, and a simulated crash.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Testing {
+pub struct TestHooks {
     /// Overrides the ten-minute wait after writing the fence.
     pub adopt_wait: Option<Duration>,
     /// Stops right before this step.
@@ -141,9 +141,9 @@ pub enum Progress {
         bytes: u64,
     },
     /// The fence is written, but the old cluster may not have seen it yet.
-    WaitingBehindFence {
+    WaitingAfterFence {
         /// Remaining wait time.
-        left: Duration,
+        remaining: Duration,
     },
     /// The new cluster's first manifests are being written.
     Writing {
@@ -167,21 +167,21 @@ pub fn restore(options: RestoreOptions) -> LocalBoxFuture<'static, anyhow::Resul
 
 async fn restore_into(options: RestoreOptions) -> anyhow::Result<RestoreReport> {
     let url = store::redacted(&options.from);
-    let unfinished = match directory::look(&options.data_dir)? {
-        Contents::Empty => None,
-        Contents::Unfinished(unfinished) => {
+    let unfinished = match directory::inspect(&options.data_dir)? {
+        DirectoryState::Empty => None,
+        DirectoryState::Unfinished(unfinished) => {
             unfinished.check_same(&url, &options)?;
             Some(unfinished)
         }
     };
     let credentials = options.credentials_dir.as_deref();
     let store = open(&options.from, credentials, &options.data_dir).await?;
-    let own = unfinished.as_ref().map(|unfinished| unfinished.new_cluster);
-    let asked = unfinished
+    let resumed_cluster = unfinished.as_ref().map(|unfinished| unfinished.new_cluster);
+    let requested_cluster = unfinished
         .as_ref()
         .map_or(options.cluster, |unfinished| Some(unfinished.cluster));
-    let cluster = source::choose(&store, &url, asked, own).await?;
-    let new_cluster = own.unwrap_or_else(Uuid::new_v4);
+    let cluster = source::choose(&store, &url, requested_cluster, resumed_cluster).await?;
+    let new_cluster = resumed_cluster.unwrap_or_else(Uuid::new_v4);
     let restore = Restore {
         url,
         old: Tier::new(store.clone(), cluster, CACHE),
@@ -211,10 +211,10 @@ async fn open(
     }
     let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
     let store = store::open(from, credentials_dir, data_dir, &options, &metrics)?;
-    let asked = store.list("", None, 1).await;
-    asked.map_err(|error| {
+    let listing = store.list("", None, 1).await;
+    listing.map_err(|error| {
         let url = store::redacted(from);
-        anyhow!("opening {url}: {}", store::explained(&error))
+        anyhow!("opening {url}: {}", store::with_remedy(&error))
     })?;
     Ok(store)
 }
@@ -230,10 +230,10 @@ struct Restore {
 }
 
 /// The result of scanning the bucket.
-struct Looked {
+struct BucketScan {
     source: Source,
-    surveys: Vec<Survey>,
-    groups: Groups,
+    partition_scans: Vec<PartitionScan>,
+    groups: RestoredGroups,
 }
 
 impl Restore {
@@ -244,37 +244,37 @@ impl Restore {
             false => Depth::Length,
         };
         if dry_run {
-            let looked = self.look(Some(depth)).await?;
+            let scan = self.scan_bucket(Some(depth)).await?;
             if adopt {
-                self.check_may_adopt(&looked).await?;
+                self.check_may_adopt(&scan).await?;
             }
-            return Ok(self.report(&looked, adopt, &[]));
+            return Ok(self.report(&scan, adopt, &[]));
         }
-        let kept = match adopt {
-            true => self.take_over(depth).await?,
-            false => self.keep_beside(depth).await?,
+        let protected = match adopt {
+            true => self.fence_and_scan(depth).await?,
+            false => self.hold_and_scan(depth).await?,
         };
-        let (directory, looked) = (kept.directory, kept.looked);
+        let (directory, scan) = (protected.directory, protected.scan);
         // If anything was damaged since the adoption check, do not adopt: an operator must decide.
-        let adopted = adopt && looked.unsound().is_none();
-        let report = self.report(&looked, adopted, &kept.holds);
-        self.stop(Step::Manifests)?;
-        let manifests = self.write_manifests(&looked).await?;
-        self.stop(Step::Logs)?;
+        let adopted = adopt && scan.first_unreadable().is_none();
+        let report = self.report(&scan, adopted, &protected.holds);
+        self.stop_if_requested(Step::Manifests)?;
+        let manifests = self.write_manifests(&scan).await?;
+        self.stop_if_requested(Step::Logs)?;
         let heads = manifests
             .iter()
             .map(|manifest| (manifest.key, manifest.head()));
         let plan = directory::Plan {
             cluster: ClusterId(self.new.cluster()),
             adopted: adopted.then_some(ClusterId(self.old.cluster())),
-            next_producer: looked.next_producer(),
-            groups: looked.groups.offsets,
-            image: looked.source.image,
+            next_producer: scan.next_producer(),
+            groups: scan.groups.offsets,
+            image: scan.source.image,
             heads: heads.collect(),
-            seeds: looked
-                .surveys
+            seeds: scan
+                .partition_scans
                 .into_iter()
-                .map(|survey| (survey.key, survey.seed))
+                .map(|partition_scan| (partition_scan.key, partition_scan.seed))
                 .collect(),
         };
         let stop_before = self.options.testing.stop_before;
@@ -284,8 +284,8 @@ impl Restore {
         Ok(report)
     }
 
-    fn unfinished(&self) -> Unfinished {
-        Unfinished {
+    fn unfinished(&self) -> UnfinishedRestore {
+        UnfinishedRestore {
             from: self.url.clone(),
             cluster: self.old.cluster(),
             new_cluster: self.new.cluster(),
@@ -294,40 +294,41 @@ impl Restore {
     }
 
     /// Scans the bucket. Without a `depth`, reads only manifests and pages.
-    async fn look(&self, depth: Option<Depth>) -> anyhow::Result<Looked> {
+    async fn scan_bucket(&self, depth: Option<Depth>) -> anyhow::Result<BucketScan> {
         let source = Source::read(self.old.store(), self.old.cluster()).await?;
         let partitions = source.partitions();
-        let counters = Counters::new(partitions.len(), self.options.progress.clone());
-        let surveys = partitions.into_iter().map(|(topic, key, committed)| {
+        let counters = ScanProgress::new(partitions.len(), self.options.progress.clone());
+        let partition_scans = partitions.into_iter().map(|(topic, key, committed)| {
             let counters = &counters;
             async move {
-                let survey = partition::survey(&self.old, key, committed, depth, counters).await;
-                survey.with_context(|| format!("scanning {topic}/{}", key.index))
+                let partition_scan =
+                    partition::scan(&self.old, key, committed, depth, counters).await;
+                partition_scan.with_context(|| format!("scanning {topic}/{}", key.index))
             }
         });
-        let mut surveys: Vec<Survey> = stream::iter(surveys)
-            .buffer_unordered(PARTITIONS_AT_ONCE)
+        let mut partition_scans: Vec<PartitionScan> = stream::iter(partition_scans)
+            .buffer_unordered(PARTITION_CONCURRENCY)
             .try_collect()
             .await?;
-        surveys.sort_by_key(|survey| survey.key);
-        let groups = Groups::read(&self.old, &source.image, &surveys).await?;
-        Ok(Looked {
+        partition_scans.sort_by_key(|partition_scan| partition_scan.key);
+        let groups = RestoredGroups::read(&self.old, &source.image, &partition_scans).await?;
+        Ok(BucketScan {
             source,
-            surveys,
+            partition_scans,
             groups,
         })
     }
 
-    async fn write_manifests(&self, looked: &Looked) -> anyhow::Result<Vec<Manifest>> {
-        let manifests = looked
-            .surveys
+    async fn write_manifests(&self, scan: &BucketScan) -> anyhow::Result<Vec<Manifest>> {
+        let manifests = scan
+            .partition_scans
             .iter()
-            .filter_map(|survey| survey.manifest.as_ref());
+            .filter_map(|partition_scan| partition_scan.manifest.as_ref());
         let total = manifests.clone().count();
         let mut written = Vec::with_capacity(total);
         let mut writes = stream::iter(manifests)
             .map(|manifest| self.new.write_first(manifest))
-            .buffer_unordered(PARTITIONS_AT_ONCE);
+            .buffer_unordered(PARTITION_CONCURRENCY);
         while let Some(manifest) = writes.next().await {
             written.push(manifest.context("writing the new cluster's first manifests")?);
             (self.options.progress)(Progress::Writing {
@@ -338,7 +339,7 @@ impl Restore {
         Ok(written)
     }
 
-    fn report(&self, looked: &Looked, adopted: bool, holds: &[Uuid]) -> RestoreReport {
+    fn report(&self, scan: &BucketScan, adopted: bool, holds: &[Uuid]) -> RestoreReport {
         let start = start_command(&self.options);
         let holder = self.new.cluster().to_string();
         let hold = |&cluster| HoldReport {
@@ -349,19 +350,19 @@ impl Restore {
             &self.unfinished(),
             self.options.dry_run,
             adopted,
-            looked,
+            scan,
             holds.iter().map(hold).collect(),
             start,
         )
     }
 
-    fn stop(&self, step: Step) -> anyhow::Result<()> {
-        stop(self.options.testing.stop_before, step)
+    fn stop_if_requested(&self, step: Step) -> anyhow::Result<()> {
+        stop_if_requested(self.options.testing.stop_before, step)
     }
 }
 
 /// Simulates a crash before `step`, if a test requested one.
-fn stop(stop_before: Option<Step>, step: Step) -> anyhow::Result<()> {
+fn stop_if_requested(stop_before: Option<Step>, step: Step) -> anyhow::Result<()> {
     ensure!(
         stop_before != Some(step),
         "stopped before {step:?}, as a test wanted"
@@ -369,38 +370,41 @@ fn stop(stop_before: Option<Step>, step: Step) -> anyhow::Result<()> {
     Ok(())
 }
 
-impl Looked {
+impl BucketScan {
     /// Returns the first unreadable manifest or page, without which the set of live objects is
     /// unknown.
-    fn unsound(&self) -> Option<&str> {
-        let mut unsound = self
-            .surveys
+    fn first_unreadable(&self) -> Option<&str> {
+        let mut unreadable = self
+            .partition_scans
             .iter()
-            .filter_map(|survey| survey.unsound.as_deref());
-        unsound.next()
+            .filter_map(|partition_scan| partition_scan.unreadable.as_deref());
+        unreadable.next()
     }
 
     /// Returns the clusters that wrote the objects found.
     fn origins(&self) -> BTreeSet<Uuid> {
-        let origins = self.surveys.iter().flat_map(|survey| &survey.origins);
+        let origins = self
+            .partition_scans
+            .iter()
+            .flat_map(|partition_scan| &partition_scan.origins);
         origins.copied().collect()
     }
 
     /// Returns a producer id above every id of the old cluster.
     fn next_producer(&self) -> ProducerId {
         let snapshots = self
-            .surveys
+            .partition_scans
             .iter()
-            .filter_map(|survey| survey.seed.producers.as_deref());
+            .filter_map(|partition_scan| partition_scan.seed.producers.as_deref());
         let seen = snapshots.filter_map(highest_producer_id).max();
-        let behind = seen.map_or(0, |seen| seen.saturating_add(1));
+        let after_seen = seen.map_or(0, |seen| seen.saturating_add(1));
         let known = self.source.image.next_producer().0;
-        ProducerId(known.max(behind).saturating_add(PRODUCER_IDS_PASSED_OVER))
+        ProducerId(known.max(after_seen).saturating_add(PRODUCER_ID_GAP))
     }
 }
 
 /// Quotes text for a shell.
-fn quoted(text: &str) -> String {
+fn shell_quote(text: &str) -> String {
     match text
         .bytes()
         .all(|byte| byte.is_ascii_alphanumeric() || b"/:._-=@%+,".contains(&byte))
@@ -414,15 +418,15 @@ fn quoted(text: &str) -> String {
 fn start_command(options: &RestoreOptions) -> String {
     let mut command = format!(
         "headwater-broker --data-dir {} --set {}",
-        quoted(&options.data_dir.display().to_string()),
-        quoted(&format!("tier.url={}", options.from))
+        shell_quote(&options.data_dir.display().to_string()),
+        shell_quote(&format!("tier.url={}", options.from))
     );
     if let Some(dir) = &options.credentials_dir {
         let setting = format!("tier.credentials_dir={}", dir.display());
-        command.push_str(&format!(" --set {}", quoted(&setting)));
+        command.push_str(&format!(" --set {}", shell_quote(&setting)));
     }
     command
 }
 
 /// A partition's head according to the metadata snapshot.
-type Committed = Option<TierHead>;
+type CommittedHead = Option<TierHead>;

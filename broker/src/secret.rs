@@ -18,11 +18,11 @@ const READ_INTERVAL: Duration = Duration::from_secs(1);
 /// secret takes effect without a restart.
 pub(crate) struct Secret {
     file: PathBuf,
-    known: Mutex<Known>,
+    cached: Mutex<CachedSecret>,
 }
 
 /// The file's content, and when it was read.
-struct Known {
+struct CachedSecret {
     secret: String,
     read_at: Instant,
 }
@@ -30,11 +30,11 @@ struct Known {
 impl Secret {
     /// Loads the secret from `file`.
     pub(crate) fn read(file: &Path) -> anyhow::Result<Secret> {
-        let known = read(file)?;
+        let secret = read(file)?;
         Ok(Secret {
             file: file.to_owned(),
-            known: Mutex::new(Known {
-                secret: known,
+            cached: Mutex::new(CachedSecret {
+                secret,
                 read_at: Instant::now(),
             }),
         })
@@ -42,27 +42,33 @@ impl Secret {
 
     /// Returns the secret as of the last read of the file.
     pub(crate) fn text(&self) -> String {
-        let known = self.known.lock().unwrap_or_else(|dead| dead.into_inner());
-        known.secret.clone()
+        let cached = self
+            .cached
+            .lock()
+            .unwrap_or_else(|poisoned| poisoned.into_inner());
+        cached.secret.clone()
     }
 
     /// Whether `candidate` is the secret.
-    pub(crate) fn is(&self, shown: &str) -> bool {
-        self.is_at(shown, Instant::now())
+    pub(crate) fn matches(&self, candidate: &str) -> bool {
+        self.matches_at(candidate, Instant::now())
     }
 
-    fn is_at(&self, shown: &str, now: Instant) -> bool {
-        let mut known = self.known.lock().unwrap_or_else(|dead| dead.into_inner());
-        let matches = |known: &str| bool::from(known.as_bytes().ct_eq(shown.as_bytes()));
-        let fresh = now.saturating_duration_since(known.read_at) < READ_INTERVAL;
-        if matches(&known.secret) || fresh {
-            return matches(&known.secret);
+    fn matches_at(&self, candidate: &str, now: Instant) -> bool {
+        let mut cached = self
+            .cached
+            .lock()
+            .unwrap_or_else(|poisoned| poisoned.into_inner());
+        let matches = |cached: &str| bool::from(cached.as_bytes().ct_eq(candidate.as_bytes()));
+        let fresh = now.saturating_duration_since(cached.read_at) < READ_INTERVAL;
+        if matches(&cached.secret) || fresh {
+            return matches(&cached.secret);
         }
-        known.read_at = now;
+        cached.read_at = now;
         if let Ok(secret) = read(&self.file) {
-            known.secret = secret;
+            cached.secret = secret;
         }
-        matches(&known.secret)
+        matches(&cached.secret)
     }
 }
 
@@ -83,20 +89,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_changed_secret_counts_and_the_old_one_no_longer_does() {
+    fn a_changed_secret_replaces_the_old_one() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let (old, new) = ("a".repeat(64), "b".repeat(64));
         std::fs::write(&file, format!("{old}\n")).unwrap();
         let secret = Secret::read(file.path()).unwrap();
-        assert!(secret.is(&old) && !secret.is(&new) && !secret.is(""));
+        assert!(secret.matches(&old) && !secret.matches(&new) && !secret.matches(""));
         std::fs::write(&file, &new).unwrap();
-        assert!(!secret.is(&new), "the file is not reread yet");
+        assert!(!secret.matches(&new), "the file is not reread yet");
         let later = Instant::now() + READ_INTERVAL;
-        assert!(secret.is_at(&new, later) && !secret.is_at(&old, later));
+        assert!(secret.matches_at(&new, later) && !secret.matches_at(&old, later));
     }
 
     #[test]
-    fn what_is_no_secret_is_refused_with_the_form_it_must_have() {
+    fn a_malformed_secret_is_rejected_with_the_expected_format() {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(&file, "too short").unwrap();
         let error = Secret::read(file.path()).err().unwrap().to_string();

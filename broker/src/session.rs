@@ -22,7 +22,7 @@ pub struct Session {
 
 impl Session {
     /// Creates the session of a single broker, which never expires.
-    pub fn endless() -> Session {
+    pub fn never_expiring() -> Session {
         Session {
             confirmed_ms: Arc::new(AtomicU64::new(u64::MAX)),
             last_confirmed_ms: Arc::default(),
@@ -40,7 +40,7 @@ impl Session {
     }
 
     /// Whether the quorum may have fenced this broker.
-    pub fn is_over(&self, now_ms: u64) -> bool {
+    pub fn is_expired(&self, now_ms: u64) -> bool {
         lease::is_expired(self.confirmed_ms.load(Ordering::Acquire), now_ms)
     }
 
@@ -60,18 +60,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_session_ends_for_the_broker_before_it_ends_for_the_quorum() {
-        let session = Session::endless();
-        assert!(!session.is_over(u64::MAX));
+    fn a_session_expires_for_the_broker_before_it_does_for_the_quorum() {
+        let session = Session::never_expiring();
+        assert!(!session.is_expired(u64::MAX));
         assert!(session.has_lease(u64::MAX));
         session.update(&Status {
             confirmed_ms: Some(1_000),
             ..Status::default()
         });
-        assert!(!session.is_over(3_499) && !session.has_lease(3_499));
-        assert!(session.is_over(3_500));
+        assert!(!session.is_expired(3_499) && !session.has_lease(3_499));
+        assert!(session.is_expired(3_500));
         session.update(&Status::default());
-        assert!(session.is_over(3_500));
+        assert!(session.is_expired(3_500));
         assert!(session.is_within_grace(10_999) && !session.is_within_grace(11_000));
     }
 }

@@ -1,7 +1,5 @@
 //! Starts a broker from its settings, in stages, and shuts it down cleanly.
 
-mod abandoned;
-mod back;
 mod data;
 mod defaults;
 mod directory;
@@ -9,14 +7,16 @@ mod findings;
 mod form;
 mod join;
 mod listen;
+mod maintenance;
 mod monitor;
 mod registration;
 mod replicas;
 mod restored_groups;
+mod retirement;
 mod running;
 mod serve;
 mod stages;
-mod upkeep;
+mod unfence;
 
 use futures::future::BoxFuture;
 
@@ -44,7 +44,7 @@ pub fn start_with_authorizer(
     authorizer: Box<dyn Authorizer>,
 ) -> BoxFuture<'static, anyhow::Result<Running>> {
     Box::pin(async {
-        let listening = Listening::begin(settings)?;
+        let listening = Listening::bind(settings)?;
         let identified = listening.identify().await?;
         let formed = identified.form().await?;
         let opened = formed.open().await?;

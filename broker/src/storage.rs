@@ -9,7 +9,7 @@ use headwater_log::{DiskGuard, DiskSpace, DiskState, GuardLimits, LogEnv, LogErr
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use crate::limits::GROUPS_RESERVE_SHARE;
+use crate::limits::GROUPS_RESERVE_DIVISOR;
 
 /// The health of the data directory. A failed write or sync is final: no shard confirms anything
 /// afterwards, a marker is left for the next start, and the broker stops.
@@ -95,19 +95,19 @@ impl Storage {
         if let Err(error) = Identity::poison(&*self.log.disk, reason) {
             tracing::warn!(%error, "cannot record the failure in the data directory");
         }
-        self.tell_failure(reason);
+        self.notify_failure(reason);
     }
 
     /// Stops confirming anything, as after a failure, but leaves the directory intact: the next
     /// start treats it as after a kill.
-    pub fn give_up(&self, reason: &str) {
+    pub fn abort(&self, reason: &str) {
         if !self.failed.swap(true, Ordering::SeqCst) {
             tracing::warn!(reason, "abandoning requests in flight");
-            self.tell_failure(reason);
+            self.notify_failure(reason);
         }
     }
 
-    fn tell_failure(&self, reason: &str) {
+    fn notify_failure(&self, reason: &str) {
         self.failure.send_replace(Some(reason.to_owned()));
         for callback in self.failure_callbacks.lock().iter() {
             callback();
@@ -173,7 +173,7 @@ impl Storage {
     pub fn charge(&self, bytes: usize) {
         let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
         if self.headroom_bytes.fetch_sub(bytes, Ordering::Relaxed) < bytes && !self.is_full() {
-            self.met_full();
+            self.mark_full();
         }
     }
 
@@ -188,7 +188,7 @@ impl Storage {
 
     /// Releases the reserve after a group record has hit a full disk. If none is left, group
     /// records are rejected like all others. Blocks.
-    pub fn make_room_for_groups(&self) {
+    pub fn release_reserve_for_groups(&self) {
         let released = self.guard.lock().release_reserve();
         self.set_full(true);
         if !released.is_ok_and(|bytes| 0 < bytes) {
@@ -198,7 +198,7 @@ impl Storage {
 
     /// Reserves space for a copy of `bytes`. Returns `None` if, with the other reservations, it
     /// would cause records to be rejected.
-    pub fn reserve(self: &Arc<Storage>, bytes: u64) -> Option<Room> {
+    pub fn reserve(self: &Arc<Storage>, bytes: u64) -> Option<SpaceReservation> {
         let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
         let reserved_bytes = self.reserved_bytes.fetch_add(bytes, Ordering::SeqCst);
         let headroom_bytes = self.headroom_bytes.load(Ordering::SeqCst);
@@ -207,7 +207,7 @@ impl Storage {
             return None;
         }
         let storage = self.clone();
-        Some(Room { storage, bytes })
+        Some(SpaceReservation { storage, bytes })
     }
 
     /// Returns the size and free space of the data directory's file system; zeros if they are
@@ -220,7 +220,7 @@ impl Storage {
     }
 
     /// Marks the disk as full after a failed write, regardless of the last check.
-    pub fn met_full(&self) {
+    pub fn mark_full(&self) {
         self.guard.lock().mark_full();
         self.set_full(true);
     }
@@ -247,7 +247,7 @@ impl Storage {
 
 /// Returns the part of the reserve that group records may use.
 fn groups_share(limits: GuardLimits) -> i64 {
-    i64::try_from(limits.reserve_bytes / GROUPS_RESERVE_SHARE).unwrap_or(i64::MAX)
+    i64::try_from(limits.reserve_bytes / GROUPS_RESERVE_DIVISOR).unwrap_or(i64::MAX)
 }
 
 /// Fails the directory if the thread that holds this guard panics. Its callers would otherwise wait
@@ -264,12 +264,12 @@ impl Drop for FailsOnPanic {
 
 /// Disk space reserved for a copy until this is dropped.
 #[must_use]
-pub struct Room {
+pub struct SpaceReservation {
     storage: Arc<Storage>,
     bytes: i64,
 }
 
-impl Drop for Room {
+impl Drop for SpaceReservation {
     fn drop(&mut self) {
         // Keep the copy's bytes reserved until the next disk check accounts for them.
         let copied_bytes = &self.storage.copied_bytes;
@@ -283,7 +283,10 @@ impl Storage {
     const RESERVE_BYTES: u64 = 64 << 10;
 
     /// Creates a directory with `headroom_bytes` of space in addition to its reserve.
-    pub(crate) fn with_room(disk: Arc<dyn headwater_log::Disk>, room_bytes: u64) -> Arc<Storage> {
+    pub(crate) fn with_headroom(
+        disk: Arc<dyn headwater_log::Disk>,
+        headroom_bytes: u64,
+    ) -> Arc<Storage> {
         use headwater_log::{FileCache, Journal, JournalLimits, MarkStore};
 
         let marks = Arc::new(MarkStore::open(disk.clone(), 1).unwrap());
@@ -297,7 +300,7 @@ impl Storage {
         let free_bytes = disk.space().unwrap().free_bytes - Storage::RESERVE_BYTES;
         let limits = GuardLimits {
             reserve_bytes: Storage::RESERVE_BYTES,
-            low_bytes: free_bytes.saturating_sub(room_bytes),
+            low_bytes: free_bytes.saturating_sub(headroom_bytes),
             high_bytes: free_bytes,
         };
         let guard = DiskGuard::open(disk, limits).unwrap();
@@ -317,10 +320,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn writing_stops_at_the_low_water_mark_and_not_at_the_next_look_at_the_disk() {
+    fn writing_stops_at_the_low_water_mark_before_the_next_disk_check() {
         let dir = tempfile::tempdir().unwrap();
         let disk = Arc::new(OsDisk::open(dir.path()).unwrap());
-        let storage = Storage::with_room(disk, 1 << 30);
+        let storage = Storage::with_headroom(disk, 1 << 30);
         storage.charge(1 << 20);
         assert!(!storage.is_full(), "about 1 GiB is left");
         storage.charge(2 << 30);
@@ -329,73 +332,75 @@ mod tests {
 
     #[test]
     fn a_thread_that_panics_fails_the_directory() {
-        let storage = Storage::with_room(Arc::new(SimDisk::new(1)), 1 << 20);
-        let end = |panics: bool| {
-            let holds = FailsOnPanic(storage.clone());
+        let storage = Storage::with_headroom(Arc::new(SimDisk::new(1)), 1 << 20);
+        let run_thread = |panics: bool| {
+            let guard = FailsOnPanic(storage.clone());
             let thread = std::thread::spawn(move || {
-                let _holds = holds;
+                let _guard = guard;
                 assert!(!panics, "planned");
             });
             assert_eq!(thread.join().is_err(), panics);
             storage.has_failed()
         };
-        assert!(!end(false));
-        assert!(end(true));
+        assert!(!run_thread(false));
+        assert!(run_thread(true));
     }
 
     #[test]
-    fn copies_that_are_made_together_have_room_together() {
-        const ROOM: u64 = 1 << 20;
+    fn concurrent_copies_share_the_headroom() {
+        const HEADROOM: u64 = 1 << 20;
         let disk = SimDisk::new(1);
         disk.set_capacity(1 << 30);
-        let storage = Storage::with_room(Arc::new(disk), ROOM);
-        let first = storage.reserve(ROOM / 2).unwrap();
-        let second = storage.reserve(ROOM / 4).unwrap();
-        assert!(storage.reserve(ROOM / 3).is_none(), "a quarter is left");
+        let storage = Storage::with_headroom(Arc::new(disk), HEADROOM);
+        let first = storage.reserve(HEADROOM / 2).unwrap();
+        let second = storage.reserve(HEADROOM / 4).unwrap();
+        assert!(storage.reserve(HEADROOM / 3).is_none(), "a quarter is left");
         drop(second);
         assert!(
-            storage.reserve(ROOM / 3).is_none(),
+            storage.reserve(HEADROOM / 3).is_none(),
             "the copy's size is not measured yet"
         );
         storage.check_space().unwrap();
-        let third = storage.reserve(ROOM / 3).unwrap();
+        let third = storage.reserve(HEADROOM / 3).unwrap();
         assert!(
-            storage.reserve(ROOM / 4).is_none(),
+            storage.reserve(HEADROOM / 4).is_none(),
             "a disk check keeps active reservations"
         );
         drop((first, third));
         storage.check_space().unwrap();
-        assert!(storage.reserve(ROOM / 2).is_some());
+        assert!(storage.reserve(HEADROOM / 2).is_some());
         assert!(!storage.is_full(), "records are accepted throughout");
     }
 
     #[test]
-    fn a_copy_that_the_last_look_has_seen_takes_no_room_from_records() {
-        const ROOM: u64 = 1 << 20;
+    fn a_copy_seen_by_the_last_disk_check_is_not_charged_twice() {
+        const HEADROOM: u64 = 1 << 20;
         let disk = SimDisk::new(1);
         disk.set_capacity(1 << 30);
-        let storage = Storage::with_room(Arc::new(disk.clone()), ROOM);
-        let copy = storage.reserve(ROOM / 2).unwrap();
+        let storage = Storage::with_headroom(Arc::new(disk.clone()), HEADROOM);
+        let copy = storage.reserve(HEADROOM / 2).unwrap();
         let file = disk.open(Path::new("copy"), true).unwrap();
-        file.write_at(&[&vec![7; ROOM as usize / 2]], 0).unwrap();
+        file.write_at(&[&vec![7; HEADROOM as usize / 2]], 0)
+            .unwrap();
         storage.check_space().unwrap();
         drop(copy);
-        storage.charge(ROOM as usize / 4);
+        storage.charge(HEADROOM as usize / 4);
         assert!(!storage.is_full(), "a quarter is left");
-        storage.charge(ROOM as usize / 2);
+        storage.charge(HEADROOM as usize / 2);
         assert!(storage.is_full());
     }
 
     #[test]
-    fn on_a_full_disk_groups_have_a_part_of_the_reserve_and_no_more() {
-        const ROOM: u64 = 1 << 20;
+    fn on_a_full_disk_groups_use_only_their_share_of_the_reserve() {
+        const HEADROOM: u64 = 1 << 20;
         const SHARE: usize = Storage::RESERVE_BYTES as usize / 4;
         let disk = SimDisk::new(1);
         disk.set_capacity(1 << 30);
-        let storage = Storage::with_room(Arc::new(disk.clone()), ROOM);
+        let storage = Storage::with_headroom(Arc::new(disk.clone()), HEADROOM);
         storage.charge_groups(SHARE);
         let load = disk.open(Path::new("load"), true).unwrap();
-        load.write_at(&[&vec![7; ROOM as usize + 1]], 0).unwrap();
+        load.write_at(&[&vec![7; HEADROOM as usize + 1]], 0)
+            .unwrap();
         storage.check_space().unwrap();
         assert!(storage.is_full() && !storage.is_full_for_groups());
         storage.charge_groups(SHARE - 1);
@@ -406,18 +411,18 @@ mod tests {
         load.truncate(0).unwrap();
         storage.check_space().unwrap();
         assert!(!storage.is_full());
-        storage.met_full();
+        storage.mark_full();
         assert!(
             !storage.is_full_for_groups(),
             "the groups' share is renewed"
         );
 
-        storage.make_room_for_groups();
+        storage.release_reserve_for_groups();
         assert!(
             !storage.is_full_for_groups(),
             "the reserve was released for groups"
         );
-        storage.make_room_for_groups();
+        storage.release_reserve_for_groups();
         assert!(storage.is_full_for_groups(), "the reserve is used up");
     }
 }

@@ -28,7 +28,7 @@ fn the_settings_are_printed_on_standard_output() {
 }
 
 #[test]
-fn wrong_flags_and_settings_exit_with_two_and_speak_on_standard_error() {
+fn invalid_flags_and_settings_exit_with_2_and_print_to_stderr() {
     for arguments in [
         ["--no-such-flag", ""],
         ["--set", "topics.partitons=6"],
@@ -43,12 +43,12 @@ fn wrong_flags_and_settings_exit_with_two_and_speak_on_standard_error() {
 }
 
 /// Starts a broker and waits until it serves. Returns the process and its remaining stderr lines.
-fn serve(data_dir: &Path, more: &[&str]) -> (Child, impl Iterator<Item = String>) {
+fn serve(data_dir: &Path, extra_args: &[&str]) -> (Child, impl Iterator<Item = String>) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_headwater-broker"));
     command.env_clear().stderr(Stdio::piped());
     command.arg("--data-dir").arg(data_dir);
     command.args(["--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"]);
-    let mut child = command.args(more).spawn().unwrap();
+    let mut child = command.args(extra_args).spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap())
         .lines()
         .map(Result::unwrap);
@@ -69,8 +69,8 @@ fn serve(data_dir: &Path, more: &[&str]) -> (Child, impl Iterator<Item = String>
 fn a_signal_stops_it_cleanly_and_the_data_directory_opens_again() {
     let directory = tempfile::tempdir().unwrap();
     let starts = [(Signal::TERM, &["--form"][..]), (Signal::INT, &[])];
-    for (signal, more) in starts {
-        let (mut child, rest) = serve(directory.path(), more);
+    for (signal, extra_args) in starts {
+        let (mut child, rest) = serve(directory.path(), extra_args);
         kill_process(Pid::from_child(&child), signal).unwrap();
         let rest: Vec<String> = rest.collect();
         assert_eq!(
@@ -82,7 +82,7 @@ fn a_signal_stops_it_cleanly_and_the_data_directory_opens_again() {
 }
 
 #[test]
-fn a_data_directory_of_no_cluster_is_refused_with_the_remedy() {
+fn an_unformed_data_directory_is_rejected_with_the_remedy() {
     let directory = tempfile::tempdir().unwrap();
     let data_dir = directory.path().to_str().unwrap();
     let output = run(&[

@@ -15,12 +15,12 @@ const PARTITIONS: i32 = 48;
 const MIB: usize = 1 << 20;
 /// Decompressed size of each batch. The buffer grows by doubling, so it can take up to twice as
 /// much in total.
-const OPENED_BYTES: usize = 12 * MIB;
+const DECOMPRESSED_BYTES: usize = 12 * MIB;
 
 fn zeros() -> bytes::Bytes {
     let mut builder = BatchBuilder::new(Compression::Zstd);
     let zeros = Record {
-        value: Some(vec![0; OPENED_BYTES].into()),
+        value: Some(vec![0; DECOMPRESSED_BYTES].into()),
         timestamp_ms: 1_000,
         ..Record::default()
     };
@@ -29,7 +29,7 @@ fn zeros() -> bytes::Bytes {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn searches_by_time_open_one_batch_at_a_time() {
+async fn timestamp_lookups_decompress_one_batch_at_a_time() {
     let dir = tempfile::tempdir().unwrap();
     let settings = [
         ("data_dir", dir.path().to_str().unwrap()),
@@ -76,12 +76,15 @@ async fn searches_by_time_open_one_batch_at_a_time() {
     };
     MEMORY.reset_peak_usage();
     let before = MEMORY.peak_usage();
-    let answer = topics.list_offsets(request).await.unwrap().into_inner();
-    let most = MEMORY.peak_usage() - before;
-    assert_eq!(answer.offsets.len(), PARTITIONS as usize);
-    for found in answer.offsets {
+    let response = topics.list_offsets(request).await.unwrap().into_inner();
+    let peak = MEMORY.peak_usage() - before;
+    assert_eq!(response.offsets.len(), PARTITIONS as usize);
+    for found in response.offsets {
         assert_eq!((found.offset, found.timestamp_ms), (0, Some(1_000)));
     }
-    assert!(OPENED_BYTES < most && most < 3 * OPENED_BYTES, "{most}");
+    assert!(
+        DECOMPRESSED_BYTES < peak && peak < 3 * DECOMPRESSED_BYTES,
+        "{peak}"
+    );
     broker.stop().await.unwrap();
 }

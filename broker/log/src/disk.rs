@@ -73,11 +73,11 @@ pub trait DiskFile: Send + Sync + 'static {
     }
     /// Like `read_at`, but reads only from the page cache. Fails with `WouldBlock` instead of
     /// waiting for the device.
-    fn read_at_now(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
+    fn read_at_nowait(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
     /// Like `read_at`, but bypasses the page cache, so that recovery sees the device's contents and
     /// not what a failed write-back left in memory. Call it after a `sync`: dirty pages are still
     /// read from memory.
-    fn read_at_medium(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
+    fn read_at_uncached(&self, buf: &mut [u8], position: u64) -> io::Result<usize>;
     /// Writes all slices consecutively. After an error, any part of them may have been written.
     fn write_at(&self, slices: &[&[u8]], position: u64) -> io::Result<()>;
     /// Makes the contents and length durable (fdatasync). A failure is reported to all concurrent

@@ -86,10 +86,10 @@ impl ChunkReader {
         let read = match self.mode {
             ReadMode::Blocking => self.file.read_vec(wanted, position),
             ReadMode::CacheOnly => {
-                read_into_zeroed(&|bytes| self.file.read_at_now(bytes, position))
+                read_into_zeroed(&|bytes| self.file.read_at_nowait(bytes, position))
             }
             ReadMode::Uncached => {
-                read_into_zeroed(&|bytes| self.file.read_at_medium(bytes, position))
+                read_into_zeroed(&|bytes| self.file.read_at_uncached(bytes, position))
             }
         };
         self.chunk = read.map_err(LogError::io("read", &self.path))?.into();

@@ -49,9 +49,9 @@ async fn get(server: &Server, path: &str) -> (u16, String) {
     let mut stream = TcpStream::connect(server.address).await.unwrap();
     let request = format!("GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).await.unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).await.unwrap();
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).await.unwrap();
+    let (head, body) = response.split_once("\r\n\r\n").unwrap();
     (
         head.split(' ').nth(1).unwrap().parse().unwrap(),
         body.to_owned(),
@@ -59,7 +59,7 @@ async fn get(server: &Server, path: &str) -> (u16, String) {
 }
 
 #[tokio::test]
-async fn readiness_follows_and_liveness_does_not() {
+async fn readyz_follows_the_readiness_and_livez_does_not() {
     let server = start().await;
     assert_eq!(
         get(&server, "/readyz").await,
@@ -79,7 +79,7 @@ async fn readiness_follows_and_liveness_does_not() {
 }
 
 #[tokio::test]
-async fn metrics_and_version_are_there_and_nothing_else() {
+async fn metrics_and_version_are_served_and_other_paths_are_not() {
     let server = start().await;
     let (status, text) = get(&server, "/metrics").await;
     assert_eq!(status, 200);
@@ -94,19 +94,19 @@ async fn metrics_and_version_are_there_and_nothing_else() {
 }
 
 #[tokio::test]
-async fn a_client_that_says_nothing_does_not_hold_up_the_stop() {
+async fn a_stalled_client_does_not_delay_shutdown() {
     let server = start().await;
     let mut silent = TcpStream::connect(server.address).await.unwrap();
     silent.write_all(b"GET /metr").await.unwrap();
     // Once the server responds to a later connection, it has accepted this one.
     get(&server, "/livez").await;
-    let begun = Instant::now();
+    let started = Instant::now();
     server.stop.send(()).unwrap();
     server.task.await.unwrap();
     assert!(
-        begun.elapsed() < Duration::from_secs(5),
+        started.elapsed() < Duration::from_secs(5),
         "{:?}",
-        begun.elapsed()
+        started.elapsed()
     );
 }
 

@@ -28,7 +28,7 @@ fn the_documentation_lists_every_setting() {
 }
 
 #[test]
-fn the_documentation_has_every_name_of_a_topics_setting() {
+fn the_documentation_lists_every_name_of_each_topic_setting() {
     let mut table =
         "| API | Configuration | `headwater topic` | `spec` of a `Topic` |\n|---|---|---|---|\n"
             .to_owned();

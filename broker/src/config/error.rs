@@ -67,12 +67,12 @@ pub enum ConfigError {
     MachineMemory(std::io::Error),
     /// The memory limit is too small for the other settings.
     #[error(transparent)]
-    Memory(#[from] crate::memory::TooSmall),
+    Memory(#[from] crate::memory::MemoryLimitTooSmall),
 }
 
 /// Returns the text after the origin in an unknown-key message. A variable's origin already
 /// contains the name; a file's or flag's does not.
-fn said(name: &str, origin: &Origin) -> String {
+fn name_clause(name: &str, origin: &Origin) -> String {
     match origin {
         Origin::Variable(_) => " ".to_owned(),
         _ => format!(" sets {name}, which "),

@@ -38,7 +38,7 @@ const HOUR: u64 = 60 * MINUTE;
 
 /// Every setting, in the order in which `--print-config` shows them.
 pub static KEYS: LazyLock<Vec<Key>> = LazyLock::new(|| {
-    let of_topic = |setting: &Setting| {
+    let topic_key = |setting: &Setting| {
         Some(Key {
             name: setting.key?,
             default: setting.default,
@@ -46,15 +46,15 @@ pub static KEYS: LazyLock<Vec<Key>> = LazyLock::new(|| {
             help: setting.help,
         })
     };
-    let of_topics = TOPIC_SETTINGS.iter().filter_map(of_topic);
-    let up_to_topics = UP_TO_TOPICS.iter().copied();
-    up_to_topics
-        .chain(of_topics)
-        .chain(BEHIND_TOPICS.iter().copied())
+    let topic_keys = TOPIC_SETTINGS.iter().filter_map(topic_key);
+    let leading_keys = KEYS_BEFORE_TOPICS.iter().copied();
+    leading_keys
+        .chain(topic_keys)
+        .chain(KEYS_AFTER_TOPICS.iter().copied())
         .collect()
 });
 
-const UP_TO_TOPICS: &[Key] = &[
+const KEYS_BEFORE_TOPICS: &[Key] = &[
     Key {
         name: "data_dir",
         default: "./data",
@@ -215,7 +215,7 @@ const UP_TO_TOPICS: &[Key] = &[
     },
 ];
 
-const BEHIND_TOPICS: &[Key] = &[
+const KEYS_AFTER_TOPICS: &[Key] = &[
     Key {
         name: "tier.url",
         default: "none",

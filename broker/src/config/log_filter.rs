@@ -10,15 +10,15 @@ pub(super) fn check_level(text: &str) -> Result<String, String> {
 
 /// Prefix of the libraries that log the content of unreadable credentials at `warn` and every more
 /// verbose level. Their logging is disabled.
-const SECRETIVE: &str = "reqsign";
+const CREDENTIAL_LOGGING_CRATES: &str = "reqsign";
 
 pub(crate) fn filter(text: &str) -> Result<EnvFilter, String> {
     if text
         .split(',')
-        .any(|word| word.trim_start().starts_with(SECRETIVE))
+        .any(|word| word.trim_start().starts_with(CREDENTIAL_LOGGING_CRATES))
     {
         return Err(format!(
-            "must not name {SECRETIVE}: it would log credentials"
+            "must not name {CREDENTIAL_LOGGING_CRATES}: it would log credentials"
         ));
     }
     let problem = "is neither error, warn, info, debug or trace nor a list such as \
@@ -32,7 +32,9 @@ pub(crate) fn filter(text: &str) -> Result<EnvFilter, String> {
     if !text.split(',').all(known) {
         return Err(problem.to_owned());
     }
-    let silent = format!("{SECRETIVE}=off").parse().expect("a directive");
+    let silent = format!("{CREDENTIAL_LOGGING_CRATES}=off")
+        .parse()
+        .expect("a directive");
     EnvFilter::builder()
         .parse(text)
         .map(|filter| filter.add_directive(silent))
@@ -44,7 +46,7 @@ mod tests {
     use super::check_level;
 
     #[test]
-    fn levels_and_directives_are_told_from_mistakes() {
+    fn only_valid_levels_and_directives_are_accepted() {
         for good in [
             "info",
             "WARN",

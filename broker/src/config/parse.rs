@@ -20,7 +20,7 @@ use crate::limits::{
     CLIENT_PORT, JOURNAL_BLOCK_BYTES_MAX, KAFKA_PORT, TIER_BACKLOG_TOLERATED,
     TIER_FAILING_TOLERATED,
 };
-use crate::memory::{LimitSource, MemoryLimit, MemorySplit, Needs};
+use crate::memory::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit};
 
 /// Properties of the host, from which `auto` values are derived.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ impl Machine {
     ///
     /// # Errors
     /// If the machine's memory size cannot be determined.
-    pub fn this() -> Result<Machine, ConfigError> {
+    pub fn detect() -> Result<Machine, ConfigError> {
         let memory = MemoryLimit::detect(Path::new("/")).map_err(ConfigError::MachineMemory)?;
         Ok(Machine {
             cores: std::thread::available_parallelism().map_or(1, NonZero::get),
@@ -68,7 +68,7 @@ impl Settings {
             },
             None => machine.memory.clone(),
         };
-        let needs = Needs {
+        let needs = MemoryNeeds {
             partitions_max: limits.partitions_max as u64,
             connections_max: limits.connections_max as u64,
             message_bytes_max: topics.config.message_bytes_max.into(),
@@ -142,7 +142,7 @@ impl Settings {
             flags: values.iter().map(owned).collect(),
             ..Layers::default()
         };
-        Settings::parse(&RawConfig::read(&layers)?, &Machine::this()?)
+        Settings::parse(&RawConfig::read(&layers)?, &Machine::detect()?)
     }
 }
 
@@ -193,14 +193,14 @@ fn disk_guard(reader: &Reader<'_>) -> Result<DiskGuard, ConfigError> {
 }
 
 fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
-    let mut given = TopicConfig::default();
+    let mut overrides = TopicConfig::default();
     for setting in TOPIC_SETTINGS {
         if let Some(key) = setting.key {
-            let set = given.set(setting, reader.number(key)?);
+            let set = overrides.set(setting, reader.number(key)?);
             set.expect("a value within the table's range is valid for the setting");
         }
     }
-    let config = given.effective(&EffectiveConfig::default());
+    let config = overrides.effective(&EffectiveConfig::default());
     // The default batch size must not rule out segments of 1 MiB. A larger batch gets a segment of its own.
     if u64::from(config.message_bytes_max - BATCH_PREFIX_BYTES) > config.segment_bytes {
         return Err(reader.conflict(
@@ -321,11 +321,11 @@ impl Reader<'_> {
     fn in_range<T: TryFrom<i64>>(&self, name: &str, text: &str) -> Result<T, String> {
         let form = self.raw.get(name).0.form;
         let form = form.expect("every numeric key has a form in the table");
-        let (least, most) = form.range();
+        let (min, max) = form.range();
         let number = form.parse(text)?;
         // A negative number only ever means unlimited.
-        let counted = u64::try_from(number).ok();
-        let is_allowed = counted.is_none_or(|number| (least..=most).contains(&number));
+        let non_negative = u64::try_from(number).ok();
+        let is_allowed = non_negative.is_none_or(|number| (min..=max).contains(&number));
         let number = T::try_from(number).ok().filter(|_| is_allowed);
         number.ok_or_else(|| form.out_of_range())
     }

@@ -12,22 +12,22 @@ use super::settings::Settings;
 /// origin, and the memory split follows at the end.
 pub fn print(raw: &RawConfig, settings: &Settings) -> String {
     let mut out = String::new();
-    let mut section_before = "";
+    let mut previous_section = "";
     for (key, text, origin) in raw.iter() {
         let (section, name) = key.name.split_once('.').unwrap_or(("", key.name));
-        if section != section_before {
+        if section != previous_section {
             let _ = writeln!(out, "{section}:");
-            section_before = section;
+            previous_section = section;
         }
         let indent = if section.is_empty() { "" } else { "  " };
-        let meaning = if text == "auto" {
-            automatic(key.name, settings)
+        let resolved = if text == "auto" {
+            resolved_auto(key.name, settings)
         } else {
             String::new()
         };
         let _ = writeln!(
             out,
-            "{indent}{name}: {}  # {}{meaning}",
+            "{indent}{name}: {}  # {}{resolved}",
             scalar(text),
             origin
         );
@@ -46,7 +46,7 @@ pub fn print(raw: &RawConfig, settings: &Settings) -> String {
 }
 
 /// Formats the value that `auto` resolved to.
-fn automatic(name: &str, settings: &Settings) -> String {
+fn resolved_auto(name: &str, settings: &Settings) -> String {
     match name {
         "node_name" => format!(": {}", settings.node_name),
         "storage.shards" => format!(": {}", settings.storage.shards),

@@ -52,8 +52,8 @@ impl RawConfig {
         let mut raw = RawConfig {
             values: defaults.collect(),
         };
-        raw.lay_file(layers)?;
-        raw.lay_variables(layers)?;
+        raw.apply_file(layers)?;
+        raw.apply_variables(layers)?;
         for (name, flag, text) in &layers.flags {
             let origin = Origin::Flag(flag.clone());
             let index = index_of(name).ok_or_else(|| unknown_key(name, origin.clone()))?;
@@ -62,7 +62,7 @@ impl RawConfig {
         Ok(raw)
     }
 
-    fn lay_file(&mut self, layers: &Layers) -> Result<(), ConfigError> {
+    fn apply_file(&mut self, layers: &Layers) -> Result<(), ConfigError> {
         let Some((path, text)) = &layers.file else {
             return Ok(());
         };
@@ -99,7 +99,7 @@ impl RawConfig {
         Ok(self)
     }
 
-    fn lay_variables(&mut self, layers: &Layers) -> Result<(), ConfigError> {
+    fn apply_variables(&mut self, layers: &Layers) -> Result<(), ConfigError> {
         let indices: HashMap<String, usize> = KEYS.iter().map(Key::variable).zip(0..).collect();
         for (name, text) in &layers.variables {
             if text.is_empty() || !name.starts_with("HEADWATER_") {

@@ -126,10 +126,10 @@ impl DiskGuard {
     /// Resolves the thresholds for a disk of the given size.
     pub fn limits(&self, disk_bytes: u64) -> GuardLimits {
         let half_of_high = self.high_water_bytes.unwrap_or(u64::MAX) / 2;
-        let of_disk = disk_bytes / DISK_GUARD_DIVISOR / MIB * MIB;
-        let low_bytes = LOW_WATER_BYTES_MAX.min(of_disk).min(half_of_high);
+        let disk_fraction = disk_bytes / DISK_GUARD_DIVISOR / MIB * MIB;
+        let low_bytes = LOW_WATER_BYTES_MAX.min(disk_fraction).min(half_of_high);
         let low_bytes = self.low_water_bytes.unwrap_or(low_bytes);
-        let reserve_bytes = RESERVE_BYTES_MAX.min(of_disk);
+        let reserve_bytes = RESERVE_BYTES_MAX.min(disk_fraction);
         GuardLimits {
             reserve_bytes: self.reserve_bytes.unwrap_or(reserve_bytes),
             low_bytes,

@@ -45,7 +45,7 @@ fn from_yaml(yaml: &str) -> Settings {
 }
 
 #[test]
-fn defaults_are_those_of_the_documentation() {
+fn defaults_match_the_documentation() {
     let settings = from_yaml("");
     assert_eq!(settings.data_dir, PathBuf::from("./data"));
     assert_eq!(settings.node_name, "broker-0");
@@ -106,7 +106,7 @@ fn an_empty_variable_or_key_counts_as_not_set() {
 }
 
 #[test]
-fn every_way_to_write_a_value_is_understood() {
+fn every_value_syntax_is_parsed() {
     let settings = from_yaml(
         "data_dir: /var/lib/headwater\n\
          form: true\n\
@@ -151,13 +151,13 @@ fn every_way_to_write_a_value_is_understood() {
 }
 
 /// Asserts that a configuration file is rejected with `message`.
-fn check_refused(yaml: &str, message: &str) {
+fn check_rejected(yaml: &str, message: &str) {
     let error = load(&layers(yaml, &[], &[])).expect_err(yaml);
     assert_eq!(error.to_string(), message, "of {yaml:?}");
 }
 
 #[test]
-fn an_unknown_key_names_the_nearest() {
+fn an_unknown_key_suggests_the_closest_one() {
     let lists_all = "`headwater-broker --print-config` lists all of them";
     let table = [
         (
@@ -196,7 +196,7 @@ fn an_unknown_key_names_the_nearest() {
         ),
     ];
     for (yaml, line, name, nearest) in table {
-        check_refused(
+        check_rejected(
             yaml,
             &format!(
                 "broker.yaml:{line} sets {name}, which is not a setting; did you mean {nearest}? \
@@ -224,7 +224,7 @@ fn an_unknown_key_names_the_nearest() {
 }
 
 #[test]
-fn variables_of_others_are_left_alone() {
+fn unrelated_environment_variables_are_ignored() {
     let foreign = [
         ("HEADWATER_ENDPOINT", "localhost:7650"),
         ("HEADWATER_CONFIG", "broker.yaml"),
@@ -248,7 +248,7 @@ fn variables_of_others_are_left_alone() {
 }
 
 #[test]
-fn a_bad_value_says_what_to_write() {
+fn an_invalid_value_reports_the_expected_format() {
     let size = "is not a size: write bytes, or a number with a unit, such as 64MiB or 10GB";
     let time = "is not a time: write numbers with ms, s, m, h, d or w, such as 10s, 7d or 1h30m";
     let time_or_forever = format!("{time}, or forever");
@@ -338,12 +338,12 @@ fn a_bad_value_says_what_to_write() {
 }
 
 #[test]
-fn values_that_do_not_go_together_are_refused() {
-    check_refused(
+fn conflicting_values_are_rejected() {
+    check_rejected(
         "topics:\n  message_bytes_max: 4MiB\n  segment_bytes: 2MiB\n",
         "topics.message_bytes_max (broker.yaml:2) must fit into topics.segment_bytes, which is 2MiB",
     );
-    check_refused(
+    check_rejected(
         "disk_guard:\n  low_water_bytes: 1GiB\n  high_water_bytes: 1GiB\n",
         "disk_guard.high_water_bytes (broker.yaml:3) must be above disk_guard.low_water_bytes, which is \
          1GiB",
@@ -351,21 +351,21 @@ fn values_that_do_not_go_together_are_refused() {
 }
 
 #[test]
-fn a_file_that_is_no_mapping_of_settings_is_refused() {
-    let refused = |yaml: &str| load(&layers(yaml, &[], &[])).expect_err(yaml).to_string();
-    let head = "broker.yaml is not a valid configuration file: ";
+fn a_file_that_is_not_a_mapping_is_rejected() {
+    let rejected = |yaml: &str| load(&layers(yaml, &[], &[])).expect_err(yaml).to_string();
+    let prefix = "broker.yaml is not a valid configuration file: ";
     assert_eq!(
-        refused("- data_dir\n"),
-        format!("{head}it must be a mapping of settings, `key: value`")
+        rejected("- data_dir\n"),
+        format!("{prefix}it must be a mapping of settings, `key: value`")
     );
     assert_eq!(
-        refused("topics:\n  partitions: [1, 2]\n"),
-        format!("{head}topics.partitions must be a single value, not a list or a tag")
+        rejected("topics:\n  partitions: [1, 2]\n"),
+        format!("{prefix}topics.partitions must be a single value, not a list or a tag")
     );
-    assert!(refused("topics: {partitions: 1").starts_with(head));
-    assert!(refused("form: true\nform: false\n").contains("duplicate"));
+    assert!(rejected("topics: {partitions: 1").starts_with(prefix));
+    assert!(rejected("form: true\nform: false\n").contains("duplicate"));
     assert_eq!(
-        refused("topics: {partitions: 1}\ntopics.partitions: 2\n"),
+        rejected("topics: {partitions: 1}\ntopics.partitions: 2\n"),
         "topics.partitions is set twice: broker.yaml:1 and broker.yaml:2"
     );
 }
@@ -373,9 +373,9 @@ fn a_file_that_is_no_mapping_of_settings_is_refused() {
 #[test]
 fn a_memory_limit_that_is_too_small_names_the_minimum() {
     let error = load(&layers("memory: {limit_bytes: 64MiB}", &[], &[])).unwrap_err();
-    let told = error.to_string();
-    assert!(told.starts_with("the memory limit of 64 MiB (memory.limit_bytes) is too small"));
-    assert!(told.contains("at least 221 MiB"), "{told}");
+    let message = error.to_string();
+    assert!(message.starts_with("the memory limit of 64 MiB (memory.limit_bytes) is too small"));
+    assert!(message.contains("at least 221 MiB"), "{message}");
     let small = "memory: {limit_bytes: 100MiB}\n\
                  limits: {partitions_max: 100, connections_max: 100}\n";
     assert_eq!(from_yaml(small).memory.limit.bytes, 100 * MIB);
@@ -403,14 +403,14 @@ fn example() -> Layers {
 }
 
 #[test]
-fn the_printed_settings_say_where_each_value_comes_from() {
+fn the_printed_settings_show_the_source_of_each_value() {
     let raw = RawConfig::read(&example()).unwrap();
     let printed = print(&raw, &Settings::parse(&raw, &machine()).unwrap());
     assert_eq!(printed, include_str!("golden/printed.yaml"));
 }
 
 #[test]
-fn the_printed_settings_read_back_as_the_same() {
+fn the_printed_settings_round_trip() {
     let odd = [
         ("data_dir", "/a b/#c: \"d\""),
         ("node_name", "007"),
@@ -488,7 +488,7 @@ fn every_key_changes_the_settings() {
 }
 
 #[test]
-fn water_marks_fit_the_disk_unless_they_are_set() {
+fn disk_watermarks_scale_with_the_disk_unless_they_are_set() {
     let check = |yaml: &str, disk_mib: u64, expected: (u64, u64)| {
         let limits = from_yaml(yaml).disk_guard.limits(disk_mib << 20);
         assert_eq!(
@@ -515,14 +515,17 @@ fn an_embedded_broker_reads_neither_file_nor_variables() {
 }
 
 #[test]
-fn kafka_clients_are_served_beside_our_own_unless_several_brokers_share_a_machine() {
+fn the_kafka_listener_is_on_by_default_only_with_the_default_client_port() {
     let listen = |settings: &[(&str, &str)]| Settings::embedded(settings).unwrap().listen.kafka;
-    let beside = KafkaListen::IfFree("127.0.0.1:9092".parse().unwrap());
-    assert_eq!(listen(&[("listen.client", "127.0.0.1:7650")]), beside);
+    let default_listener = KafkaListen::IfFree("127.0.0.1:9092".parse().unwrap());
+    assert_eq!(
+        listen(&[("listen.client", "127.0.0.1:7650")]),
+        default_listener
+    );
     let moved = ("listen.client", "127.0.0.1:7651");
     assert_eq!(listen(&[moved]), KafkaListen::Off);
     assert_eq!(listen(&[("listen.kafka", "none")]), KafkaListen::Off);
-    let here = "127.0.0.1:9093";
-    let expected = KafkaListen::At(here.parse().unwrap());
-    assert_eq!(listen(&[moved, ("listen.kafka", here)]), expected);
+    let address = "127.0.0.1:9093";
+    let expected = KafkaListen::At(address.parse().unwrap());
+    assert_eq!(listen(&[moved, ("listen.kafka", address)]), expected);
 }

@@ -35,7 +35,7 @@ fn with_samples() -> Registry {
     let metrics = Metrics::register(&mut registry);
     metrics.observe_error(Reason::Denied);
     metrics.observe_request("Produce", Duration::ZERO);
-    metrics.findings.show(&[]);
+    metrics.findings.update(&[]);
     let topic = GroupTopic {
         namespace: String::new(),
         group: String::new(),
@@ -43,7 +43,7 @@ fn with_samples() -> Registry {
     };
     metrics
         .groups
-        .show(1, [(topic, GroupLag::default())].into());
+        .update(1, [(topic, GroupLag::default())].into());
 
     let store = StoreMetrics::default();
     store.register(registry.sub_registry_with_prefix("headwater"));

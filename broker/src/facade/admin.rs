@@ -16,7 +16,7 @@ use super::{Broker, Route};
 use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
 use crate::limits::CONFLICT_RETRY_TIMEOUT;
-use crate::partition::shown::Published;
+use crate::partition::published::PublishedState;
 
 /// A topic to be created.
 pub struct TopicPlan {
@@ -65,7 +65,7 @@ impl Broker {
         let create = |image: &Image| {
             // An existing topic is reported as such, even on a broker that is full.
             if image.topic(&name).is_none() {
-                self.check_room(partitions as usize)?;
+                self.check_partition_limit(partitions as usize)?;
             }
             Ok(Command::CreateTopic(CreateTopic {
                 id: TopicId(Uuid::new_v4()),
@@ -83,10 +83,10 @@ impl Broker {
 
     /// Returns the partition count for a new topic that specifies none.
     pub fn default_partitions(&self) -> u32 {
-        let own = self.settings.topics.partitions;
+        let local_default = self.settings.topics.partitions;
         self.image()
             .topic_defaults()
-            .map_or(own, |defaults| defaults.partitions)
+            .map_or(local_default, |defaults| defaults.partitions)
     }
 
     /// Updates a topic's settings, replication factor or partition count. Without an expected
@@ -126,8 +126,8 @@ impl Broker {
         if let Some(expected) = change.revision.map(Revision).filter(|it| *it != actual) {
             return Err(Rejected::RevisionMismatch { expected, actual }.into());
         }
-        let wanted = change.partitions.unwrap_or_default() as usize;
-        self.check_room(wanted.saturating_sub(topic.partitions.len()))?;
+        let requested_partitions = change.partitions.unwrap_or_default() as usize;
+        self.check_partition_limit(requested_partitions.saturating_sub(topic.partitions.len()))?;
         // Clusters of older brokers cannot change the replication factor, but must accept its
         // current value.
         let replication_factor = change
@@ -135,7 +135,7 @@ impl Broker {
             .filter(|it| !topic.has_replication_factor(*it));
         let smallest = topic.replication_factor.min(topic.replicas() as u32);
         if replication_factor > Some(smallest) {
-            self.check_reach("topic.replication_factor", topic)?;
+            self.check_tier_is_shared("topic.replication_factor", topic)?;
         }
         let mut config = topic.config.clone();
         config.take(&change.settings, &change.config);
@@ -168,12 +168,12 @@ impl Broker {
             }
             if assignments
                 .as_ref()
-                .is_some_and(|given| given.len() != added)
+                .is_some_and(|lists| lists.len() != added)
             {
                 let message = format!("give one for each of the {added} new partitions");
                 return Err(BrokerError::invalid("assignments", message));
             }
-            self.check_room(added)?;
+            self.check_partition_limit(added)?;
             Ok(Command::UpdateTopic(UpdateTopic {
                 id: topic.id,
                 expected_revision: topic.revision,
@@ -188,7 +188,11 @@ impl Broker {
 
     /// Checks that other brokers can read all tiered records of a topic that is about to get new
     /// replicas.
-    pub(super) fn check_reach(&self, field: &str, topic: &Topic) -> Result<(), BrokerError> {
+    pub(super) fn check_tier_is_shared(
+        &self,
+        field: &str,
+        topic: &Topic,
+    ) -> Result<(), BrokerError> {
         if self.tier.as_ref().is_some_and(|tier| !tier.is_private) {
             return Ok(());
         }
@@ -209,7 +213,7 @@ impl Broker {
     }
 
     /// Checks that `added` more partitions stay within this broker's limit.
-    fn check_room(&self, added: usize) -> Result<(), BrokerError> {
+    fn check_partition_limit(&self, added: usize) -> Result<(), BrokerError> {
         let (present, max) = (self.registry.count(), self.settings.limits.partitions_max);
         if present + added <= max {
             return Ok(());
@@ -268,7 +272,7 @@ impl Broker {
                     )) if Instant::now() < deadline => {}
                     Err(error) => return Err(error),
                     Ok(()) => {
-                        self.metadata.carried_out().await;
+                        self.metadata.reconciled().await;
                         return Ok((image, command));
                     }
                 },
@@ -346,7 +350,7 @@ impl Broker {
     }
 
     /// Returns the published state of a partition, if it is open.
-    pub fn published(&self, topic: &Topic, index: usize) -> Option<Arc<Published>> {
+    pub fn published(&self, topic: &Topic, index: usize) -> Option<Arc<PublishedState>> {
         let partition = self.partition_of(topic, index as i32).ok()?;
         partition.handle.published()
     }
@@ -359,19 +363,20 @@ impl Broker {
         partition: i32,
         before: Option<Offset>,
     ) -> Result<Offset, BrokerError> {
-        let partition = match self.way(principal, Action::Administer, topic, partition)? {
-            Route::Here(partition) => partition,
-            Route::At(elsewhere) => {
-                return self.forwarding().delete_records(&elsewhere, before).await;
-            }
-        };
+        let partition =
+            match self.authorized_route(principal, Action::Administer, topic, partition)? {
+                Route::Local(partition) => partition,
+                Route::Remote(remote) => {
+                    return self.forwarding().delete_records(&remote, before).await;
+                }
+            };
         match partition.handle.delete_records(before).await {
             Ok(Outcome::StartMoved(start)) => Ok(start),
             Ok(Outcome::Appended { .. }) => unreachable!("delete-records appends nothing"),
-            Err(refusal) => Err(BrokerError::Refused {
+            Err(rejection) => Err(BrokerError::Rejected {
                 topic: partition.topic.to_string(),
                 partition: partition.partition,
-                refusal,
+                rejection,
             }),
         }
     }
@@ -387,12 +392,12 @@ fn preview(image: &Image, command: &Command) -> Result<Image, Rejected> {
 }
 
 /// Checks that the topic has the expected id, unless that is empty.
-fn check_id(topic: &Topic, asked: &str) -> Result<(), BrokerError> {
-    if asked.is_empty() || asked == topic.id.to_string() {
+fn check_id(topic: &Topic, expected_id: &str) -> Result<(), BrokerError> {
+    if expected_id.is_empty() || expected_id == topic.id.to_string() {
         return Ok(());
     }
     Err(BrokerError::TopicNotFound {
-        topic: format!("{} with id {asked}", topic.name),
+        topic: format!("{} with id {expected_id}", topic.name),
         nearest: Vec::new(),
     })
 }

@@ -1,31 +1,31 @@
 //! Fetching from the disk and the tier, and decoding batches for clients that want plain records.
 
 mod cold;
-mod everywhere;
-mod fill;
+mod decode;
 mod hot;
-mod open;
+mod multi_leader;
+mod progress;
 mod tier;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+pub(super) use decode::DecodePermits;
 use futures::future::join_all;
 use headwater_core::metadata::Condition;
 use headwater_log::LogError;
 use headwater_record::Offset;
-pub(super) use open::Openings;
 use tokio::time::{Instant, timeout_at};
 
-use self::fill::Fill;
+use self::progress::FetchProgress;
 use super::{Broker, Route, blocking};
 use crate::error::BrokerError;
 use crate::findings::Finding;
-use crate::memory::AnswerMemory;
-use crate::net::Cutoff;
+use crate::memory::ResponseMemory;
+use crate::net::CloseHandle;
 use crate::partition::fetch::{FetchEntry, FetchedPartition, Payload};
-use crate::partition::read::{PartitionRef, Resolved};
+use crate::partition::read::{PartitionRef, ResolvedPosition};
 use crate::partition::wait::Waiter;
 
 /// A fetch of several partitions.
@@ -39,35 +39,37 @@ pub struct FetchRequest<P = Route> {
     /// Maximum time to wait.
     pub wait: Duration,
     /// Whether to decode the batches into records.
-    pub records: bool,
+    pub decode_records: bool,
     /// Closes the reader's connection if its unread response holds memory that other requests are
     /// waiting for.
-    pub reader: Cutoff,
+    pub reader: CloseHandle,
 }
 
 /// The state of one partition in an in-flight fetch.
-struct Read {
+struct PartitionRead {
     entry: Option<(FetchEntry<PartitionRef>, Offset)>,
     fetched: FetchedPartition,
 }
 
-impl Read {
-    fn begin(resolved: Result<(FetchEntry<PartitionRef>, Resolved), BrokerError>) -> Read {
+impl PartitionRead {
+    fn new(
+        resolved: Result<(FetchEntry<PartitionRef>, ResolvedPosition), BrokerError>,
+    ) -> PartitionRead {
         match resolved {
-            Ok((entry, Resolved { offset, bounds, .. })) => Read {
-                fetched: FetchedPartition::nothing(offset, Some(bounds)),
+            Ok((entry, ResolvedPosition { offset, bounds, .. })) => PartitionRead {
+                fetched: FetchedPartition::empty(offset, Some(bounds)),
                 entry: Some((entry, offset)),
             },
-            Err(error) => Read {
+            Err(error) => PartitionRead {
                 entry: None,
                 fetched: FetchedPartition::failed(error),
             },
         }
     }
 
-    fn watch(&self, waiter: &Arc<Waiter>, place: usize) {
+    fn watch(&self, waiter: &Arc<Waiter>, index: usize) {
         if let Some((entry, _)) = &self.entry {
-            entry.partition.handle.shown.watch(waiter, place);
+            entry.partition.handle.publisher.watch(waiter, index);
         }
     }
 }
@@ -81,7 +83,7 @@ struct Traffic {
 }
 
 impl Traffic {
-    fn of(batches: &Bytes) -> Traffic {
+    fn from_batches(batches: &Bytes) -> Traffic {
         let mut traffic = Traffic {
             bytes: batches.len(),
             ..Traffic::default()
@@ -104,38 +106,41 @@ impl Traffic {
 
 impl Broker {
     /// Fetches records, waiting for more if fewer than `bytes_min` are available.
-    pub async fn fetch(&self, mut request: FetchRequest) -> (Vec<FetchedPartition>, AnswerMemory) {
+    pub async fn fetch(
+        &self,
+        mut request: FetchRequest,
+    ) -> (Vec<FetchedPartition>, ResponseMemory) {
         let bytes_max = request.bytes_max.min(self.settings.limits.fetch_bytes_max);
         let memory;
-        (request.bytes_max, memory) = self.memory.answers.take(bytes_max);
+        (request.bytes_max, memory) = self.memory.responses.take(bytes_max);
         let mut routes = request
             .entries
             .iter()
             .flatten()
             .map(|entry| &entry.partition);
-        match routes.any(|route| matches!(route, Route::At(_))) {
-            true => self.fetch_everywhere(request, memory).await,
-            false => self.fetch_here(request.here(), memory).await,
+        match routes.any(|route| matches!(route, Route::Remote(_))) {
+            true => self.fetch_from_leaders(request, memory).await,
+            false => self.fetch_local(request.into_local(), memory).await,
         }
     }
 
     /// Fetches from partitions that this broker leads.
-    async fn fetch_here(
+    async fn fetch_local(
         &self,
         request: FetchRequest<PartitionRef>,
-        mut memory: AnswerMemory,
-    ) -> (Vec<FetchedPartition>, AnswerMemory) {
+        mut memory: ResponseMemory,
+    ) -> (Vec<FetchedPartition>, ResponseMemory) {
         let FetchRequest {
             entries,
             bytes_min,
             bytes_max,
             wait,
-            records,
+            decode_records,
             reader,
         } = request;
         let deadline = Instant::now() + wait.min(self.settings.limits.fetch_wait_max);
         let mut draining = self.draining();
-        let mut reads = self.begin_reads(entries).await;
+        let mut reads = self.start_reads(entries).await;
         let waiter = Arc::new(Waiter::default());
         // Partitions that have no waiter registered, so their next update would not wake this
         // fetch.
@@ -152,18 +157,18 @@ impl Broker {
             self.read_cold(&mut reads, &mut traffic, bytes_max, &mut memory)
                 .await;
             let failed = reads.iter().any(|read| read.fetched.result.is_err());
-            let late = Instant::now() >= deadline || *draining.borrow();
-            let mut fill = Fill::new(bytes_min, bytes_max);
-            for Read { entry, fetched } in &reads {
-                fill.add(fetched, entry.as_ref().map_or(0, |(it, _)| it.bytes_max));
+            let is_expired = Instant::now() >= deadline || *draining.borrow();
+            let mut progress = FetchProgress::new(bytes_min, bytes_max);
+            for PartitionRead { entry, fetched } in &reads {
+                progress.add(fetched, entry.as_ref().map_or(0, |(it, _)| it.bytes_max));
             }
-            if fill.is_complete() || failed || late {
+            if progress.is_complete() || failed || is_expired {
                 self.metrics
                     .observe_fetch(traffic.records, traffic.batches, traffic.bytes);
-                if records {
-                    (reads, memory) = self.open(reads, bytes_max, memory, &reader).await;
+                if decode_records {
+                    (reads, memory) = self.decode_reads(reads, bytes_max, memory, &reader).await;
                 } else {
-                    memory.keep(traffic.bytes);
+                    memory.shrink_to(traffic.bytes);
                 }
                 let fetched = reads.into_iter().map(|read| self.finish(read));
                 return (fetched.collect(), memory);
@@ -171,39 +176,42 @@ impl Broker {
             memory.release_cold();
             if unwatched.is_empty() {
                 tokio::select! {
-                    news = timeout_at(deadline, waiter.news()) => unwatched = news.unwrap_or_default(),
+                    updated = timeout_at(deadline, waiter.updated()) => unwatched = updated.unwrap_or_default(),
                     _ = draining.changed() => {}
                 }
             } else {
                 // Updates before the registration wake no waiter, so the next iteration reads once
                 // more.
-                for place in unwatched.drain(..) {
-                    reads[place].watch(&waiter, place);
+                for index in unwatched.drain(..) {
+                    reads[index].watch(&waiter, index);
                 }
             }
         }
     }
 
     /// Resolves the start positions. Only timestamp lookups need the disk or the tier.
-    async fn begin_reads(
+    async fn start_reads(
         &self,
         entries: Vec<Result<FetchEntry<PartitionRef>, BrokerError>>,
-    ) -> Vec<Read> {
-        let begin = |entry: Result<FetchEntry<PartitionRef>, BrokerError>| async {
+    ) -> Vec<PartitionRead> {
+        let resolve = |entry: Result<FetchEntry<PartitionRef>, BrokerError>| async {
             let entry = entry?;
-            entry.partition.handle.shown.opened().await;
+            entry.partition.handle.publisher.wait_opened().await;
             entry.partition.check_epoch(entry.leader_epoch)?;
             let resolved = self.resolve_one(&entry.partition, entry.position).await?;
             Ok((entry, resolved))
         };
-        let begun = join_all(entries.into_iter().map(begin)).await;
-        begun.into_iter().map(Read::begin).collect()
+        let resolved_entries = join_all(entries.into_iter().map(resolve)).await;
+        resolved_entries
+            .into_iter()
+            .map(PartitionRead::new)
+            .collect()
     }
 
     /// Finalises one partition's result. Data loss is not reported if another replica is about to
     /// take over, because the reader might skip those records.
-    fn finish(&self, Read { entry, mut fetched }: Read) -> FetchedPartition {
-        self.note_damage(&fetched);
+    fn finish(&self, PartitionRead { entry, mut fetched }: PartitionRead) -> FetchedPartition {
+        self.report_damage(&fetched);
         // The error replaces records that were read before it.
         if let (Some((_, from)), Err(_)) = (&entry, &fetched.result) {
             fetched.next_offset = *from;
@@ -213,7 +221,7 @@ impl Broker {
                 source: LogError::DataLoss { .. },
                 ..
             }) = fetched.result
-            && self.gives_way(&partition)
+            && self.is_yielding_leadership(&partition)
         {
             fetched.result = Err(partition.offline());
         }
@@ -221,16 +229,20 @@ impl Broker {
     }
 
     /// Whether this broker's replica is damaged and another replica leads or will lead.
-    fn gives_way(&self, partition: &PartitionRef) -> bool {
+    fn is_yielding_leadership(&self, partition: &PartitionRef) -> bool {
         let Ok(published) = partition.published() else {
             return true;
         };
-        let (key, own) = (partition.handle.key, self.identity.broker_id);
-        published.view.is_damaged() && self.image().repair(key, own, Condition::Damaged).is_some()
+        let (key, broker_id) = (partition.handle.key, self.identity.broker_id);
+        published.view.is_damaged()
+            && self
+                .image()
+                .repair(key, broker_id, Condition::Damaged)
+                .is_some()
     }
 
     /// Raises a finding for damage detected by a read.
-    fn note_damage(&self, fetched: &FetchedPartition) {
+    fn report_damage(&self, fetched: &FetchedPartition) {
         if let Err(BrokerError::Read {
             topic,
             partition,

@@ -12,12 +12,12 @@ use tokio::sync::OwnedSemaphorePermit;
 use super::{Broker, ProduceRequest, Route};
 use crate::partition::read::PartitionRef;
 use crate::partition::reply::ReplyRoute;
-use crate::peer::forward::{ForwardHandler, GroupQuestion, Terms};
+use crate::peer::forward::{AppendOptions, CoordinatorRequest, ForwardHandler};
 
 #[tonic::async_trait]
 impl ForwardHandler for Broker {
     async fn reserve(&self, bytes: usize) -> OwnedSemaphorePermit {
-        self.memory.handed_on.take(bytes).await
+        self.memory.forwarded.take(bytes).await
     }
 
     fn partition_by_key(&self, key: PartitionKey) -> Option<PartitionRef> {
@@ -28,17 +28,17 @@ impl ForwardHandler for Broker {
         &self,
         partition: PartitionRef,
         batch: Batch,
-        terms: Terms,
+        terms: AppendOptions,
         route: ReplyRoute,
         memory: OwnedSemaphorePermit,
     ) {
         let request = ProduceRequest {
-            partition: Route::Here(partition),
+            partition: Route::Local(partition),
             batch,
             acks: terms.acks,
             expected_offset: terms.expected_offset,
             order: terms.order,
-            duplicate_if: terms.duplicate_if,
+            duplicate_match: terms.duplicate_if,
             pipeline: terms.pipeline,
         };
         Broker::append(self, request, route, memory);
@@ -55,9 +55,9 @@ impl ForwardHandler for Broker {
     async fn call_coordinator(
         &self,
         partition: PartitionIdx,
-        request: GroupQuestion,
+        request: CoordinatorRequest,
     ) -> Result<Response, Rejection> {
         let input = move |ticket| request.input(ticket);
-        self.groups.ask_partition(partition, input).await
+        self.groups.query_partition(partition, input).await
     }
 }

@@ -1,12 +1,11 @@
 //! Consumer groups: authorises requests and routes them to the group's coordinator.
 
-mod begin;
 mod classic;
 mod offsets;
 mod reset;
+mod start;
 mod view;
 
-pub use begin::{Beginning, ReadElsewhere};
 pub use classic::ClassicJoin;
 use headwater_core::group::classic::Request as ClassicRequest;
 use headwater_core::group::limits::GROUP_NAME_BYTES_MAX;
@@ -16,15 +15,16 @@ use headwater_core::group::{
 use headwater_core::ids::{BrokerId, PartitionIdx, TopicId};
 use headwater_core::limits::GROUPS_TOPIC_PARTITIONS;
 use headwater_core::metadata::{Command, CreateGroupsTopic, GROUPS_LEVEL, KAFKA_LEVEL};
-pub use reset::{Reset, ResetTo};
+pub use reset::{OffsetReset, ResetTo};
+pub use start::{RemoteRead, StartPositions};
 use uuid::Uuid;
 pub use view::{GroupView, Lag, PartitionView};
 
 use super::Broker;
 use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
-use crate::group::Attendance;
-use crate::peer::forward::GroupQuestion;
+use crate::group::AssignmentWatch;
+use crate::peer::forward::CoordinatorRequest;
 
 impl Broker {
     /// Parses a group name. An empty namespace selects the default one.
@@ -41,7 +41,7 @@ impl Broker {
     pub fn kafka_group_key(&self, namespace: &str, name: &str) -> Result<GroupKey, BrokerError> {
         let namespace = match namespace {
             "" => &self.settings.default_namespace,
-            given => given,
+            explicit => explicit,
         };
         GroupKey::new(namespace, name).map_err(|error| {
             let field = match error {
@@ -53,7 +53,7 @@ impl Broker {
     }
 
     /// Authorises a request and sends it to the group's coordinator.
-    pub async fn ask_group(
+    pub async fn group_request(
         &self,
         principal: &Principal,
         group: &GroupKey,
@@ -79,8 +79,8 @@ impl Broker {
                 }
                 Request::FetchOffsets { partitions } => {
                     let partitions = partitions.unwrap_or_default().into_iter();
-                    let nowhere = partitions.map(|partition| (partition, Progress::NoOffset));
-                    return Ok(Response::Offsets(nowhere.collect()));
+                    let no_offsets = partitions.map(|partition| (partition, Progress::NoOffset));
+                    return Ok(Response::Offsets(no_offsets.collect()));
                 }
                 _ => {
                     return Err(Rejection::GroupNotFound {
@@ -91,40 +91,40 @@ impl Broker {
             }
         }
         let partition = group.partition(GROUPS_TOPIC_PARTITIONS);
-        let question = GroupQuestion::Of(group.clone(), request);
-        self.ask_coordinator(principal, partition, question).await
+        let query = CoordinatorRequest::Group(group.clone(), request);
+        self.query_coordinator(principal, partition, query).await
     }
 
     /// Sends a query to the local or remote coordinator of a partition of the groups topic.
-    async fn ask_coordinator(
+    async fn query_coordinator(
         &self,
         principal: &Principal,
         partition: PartitionIdx,
-        question: GroupQuestion,
+        query: CoordinatorRequest,
     ) -> Result<Response, BrokerError> {
-        let own = self.identity.broker_id;
-        let leader = self.coordinator(partition).filter(|&leader| leader != own);
-        let answer = match (leader, &self.forwarding) {
+        let own_id = self.identity.broker_id;
+        let leader = self
+            .coordinator(partition)
+            .filter(|&leader| leader != own_id);
+        let response = match (leader, &self.forwarding) {
             (None, _) => {
-                let ask = move |ticket| question.input(ticket);
-                self.groups.ask_partition(partition, ask).await
+                let make_input = move |ticket| query.input(ticket);
+                self.groups.query_partition(partition, make_input).await
             }
             (Some(leader), Some(forwarding)) if !principal.is_direct() => {
-                forwarding
-                    .ask_coordinator(leader, partition, question)
-                    .await
+                forwarding.call_coordinator(leader, partition, query).await
             }
             (Some(leader), _) => {
                 let address = self.client_address(leader);
-                return Err(BrokerError::CoordinatedElsewhere { leader, address });
+                return Err(BrokerError::NotCoordinator { leader, address });
             }
         };
-        Ok(answer?)
+        Ok(response?)
     }
 
     /// Subscribes a member's connection to its new assignments.
-    pub fn attend_group(&self, group: GroupKey, member: MemberId) -> Attendance {
-        self.groups.attend(group, member)
+    pub fn attend_group(&self, group: GroupKey, member: MemberId) -> AssignmentWatch {
+        self.groups.watch_assignments(group, member)
     }
 
     /// Returns the group's coordinator, or `None` if it currently has none.
@@ -149,21 +149,21 @@ impl Broker {
         after: Option<&GroupKey>,
         max: usize,
     ) -> Result<Vec<GroupDescription>, BrokerError> {
-        let (mut shown, mut after) = (Vec::new(), after.cloned());
+        let (mut visible, mut after) = (Vec::new(), after.cloned());
         loop {
-            let wanted = max - shown.len();
+            let wanted = max - visible.len();
             let groups = self
                 .all_groups(principal, namespace, after.as_ref(), wanted)
                 .await?;
             let is_last = groups.len() < wanted;
             after = groups.last().map(|group| group.summary.key.clone());
-            shown.extend(
+            visible.extend(
                 groups.into_iter().filter(|group| {
                     self.may_describe(principal, Resource::Group(&group.summary.key))
                 }),
             );
-            if is_last || shown.len() == max {
-                return Ok(shown);
+            if is_last || visible.len() == max {
+                return Ok(visible);
             }
         }
     }
@@ -179,24 +179,24 @@ impl Broker {
         if self.image().groups_topic().is_none() {
             return Ok(Vec::new());
         }
-        let own = Some(self.identity.broker_id);
-        let is_asked = |partition: &u32| {
-            !principal.is_direct() || self.coordinator(PartitionIdx(*partition)) == own
+        let own_id = Some(self.identity.broker_id);
+        let is_included = |partition: &u32| {
+            !principal.is_direct() || self.coordinator(PartitionIdx(*partition)) == own_id
         };
         let lists = (0..GROUPS_TOPIC_PARTITIONS)
-            .filter(is_asked)
+            .filter(is_included)
             .map(|partition| {
-                let question = GroupQuestion::List {
+                let query = CoordinatorRequest::List {
                     namespace: namespace.map(str::to_owned),
                     after: after.cloned(),
                     max,
                 };
-                self.ask_coordinator(principal, PartitionIdx(partition), question)
+                self.query_coordinator(principal, PartitionIdx(partition), query)
             });
         let mut groups = Vec::new();
-        for answer in futures::future::try_join_all(lists).await? {
-            if let Response::Groups(some) = answer {
-                groups.extend(some);
+        for response in futures::future::try_join_all(lists).await? {
+            if let Response::Groups(page) = response {
+                groups.extend(page);
             }
         }
         groups.sort_by(|a, b| a.summary.key.cmp(&b.summary.key));
@@ -212,7 +212,7 @@ impl Broker {
             create_time_ms: self.clock.now().wall_ms,
         };
         self.metadata
-            .propose_repeatable(Command::CreateGroupsTopic(create))
+            .propose_idempotent(Command::CreateGroupsTopic(create))
             .await?;
         Ok(())
     }

@@ -12,17 +12,17 @@ use headwater_settings::format_size;
 use headwater_tier::Damage;
 
 use super::Broker;
-use super::room::{self, TierRoom};
+use super::full_disk::{self, TierLocation};
 use crate::auth::{Action, Principal, Resource};
-use crate::clock::Doubt;
+use crate::clock::ClockAnomaly;
 use crate::error::BrokerError;
 use crate::findings::{Finding, FindingReason as Reason};
 use crate::limits::{COMPACT_BYTES_TOLERATED, GIB, MIB};
-use crate::restore::moment;
-use crate::tier::{BrokerTier, TierFacts};
+use crate::restore::format_timestamp;
+use crate::tier::{BrokerTier, TierStatusSnapshot};
 
 /// Maximum number of holds that each get a finding. Further holds are only visible in the bucket.
-const HOLDS_SHOWN_MAX: usize = 10;
+const HOLD_FINDINGS_MAX: usize = 10;
 
 impl Broker {
     /// Returns all findings, most severe first.
@@ -47,25 +47,25 @@ impl Broker {
         if self.storage.is_full() {
             findings.push(self.storage_full(data_dir));
         }
-        if let Some(doubt) = self.clock.doubt() {
-            let message = match doubt {
-                Doubt::LongOff => {
+        if let Some(anomaly) = self.clock.anomaly() {
+            let message = match anomaly {
+                ClockAnomaly::LongDowntime => {
                     "the broker was off for more than a day; time retention is paused for an hour"
                 }
-                Doubt::Jump => {
+                ClockAnomaly::Jump => {
                     "the wall clock has jumped by more than 10 minutes; time retention is \
                      paused for an hour"
                 }
             };
             findings.push(Finding::new(Reason::ClockSuspect, "wall clock", message));
         }
-        match (&self.tier, self.tier_facts()) {
-            (Some(tier), Some(facts)) => findings.extend(self.tier_findings(tier, &facts)),
-            _ => findings.extend(self.tier_missing()),
+        match (&self.tier, self.tier_state()) {
+            (Some(tier), Some(status)) => findings.extend(self.tier_findings(tier, &status)),
+            _ => findings.extend(self.missing_tier_finding()),
         }
         findings.extend(self.cluster_findings());
-        findings.extend(self.other_defaults());
-        findings.extend(self.not_compacted());
+        findings.extend(self.topic_defaults_finding());
+        findings.extend(self.compaction_findings());
         findings.extend(self.groups.findings());
         findings.extend(self.missing_topics());
         if let Some(retired) = self.metadata.retired() {
@@ -113,22 +113,24 @@ impl Broker {
                 "the disk is smaller than disk_guard.high_water_bytes; lower that setting",
             );
         }
-        full.with_remedy(room::remedy(self.tier_room()))
+        full.with_remedy(full_disk::remedy(self.tier_location()))
     }
 
-    fn tier_findings(&self, tier: &BrokerTier, facts: &TierFacts) -> Vec<Finding> {
+    fn tier_findings(&self, tier: &BrokerTier, status: &TierStatusSnapshot) -> Vec<Finding> {
         let wall_ms = self.clock.now().wall_ms;
-        let since = |ms: i64| Duration::from_millis(wall_ms.saturating_sub(ms).max(0) as u64);
+        let elapsed_since =
+            |ms: i64| Duration::from_millis(wall_ms.saturating_sub(ms).max(0) as u64);
         let cluster = tier.tier.cluster();
-        let of_tier = |reason, message: String| Finding::new(reason, tier.url.clone(), message);
+        let tier_finding =
+            |reason, message: String| Finding::new(reason, tier.url.clone(), message);
         let mut findings = Vec::new();
-        if let Some(by) = &facts.fenced_by {
+        if let Some(by) = &status.fenced_by {
             let message = format!(
                 "cluster {by} has adopted this cluster's objects; this broker has stopped uploading and deleting"
             );
-            findings.push(of_tier(Reason::TierFenced, message));
+            findings.push(tier_finding(Reason::TierFenced, message));
         }
-        if facts.superseded {
+        if status.superseded {
             let message = "another process of this cluster has taken over its objects; this broker has \
                  stopped uploading and deleting";
             let remedy = format!(
@@ -137,53 +139,55 @@ impl Broker {
                  restart again",
                 Reason::TierSuperseded.remedy()
             );
-            let superseded = of_tier(Reason::TierSuperseded, message.to_owned());
+            let superseded = tier_finding(Reason::TierSuperseded, message.to_owned());
             findings.push(superseded.with_remedy(remedy));
         }
-        for hold in facts.holds.iter().take(HOLDS_SHOWN_MAX) {
-            let since = hold.since_ms.map(moment);
-            let since = since.map_or_else(String::new, |since| format!(" since {since}"));
+        for hold in status.holds.iter().take(HOLD_FINDINGS_MAX) {
+            let elapsed_since = hold.since_ms.map(format_timestamp);
+            let elapsed_since = elapsed_since.map_or_else(String::new, |elapsed_since| {
+                format!(" since {elapsed_since}")
+            });
             let message = format!(
-                "cluster {} was restored from this cluster's objects and holds them{since}: \
+                "cluster {} was restored from this cluster's objects and holds them{elapsed_since}: \
                  nothing is deleted from the tier, so objects of expired records and deleted \
                  topics remain, {} objects so far",
-                hold.holder, facts.garbage_objects
+                hold.holder, status.garbage_objects
             );
             let remedy = format!(
                 "once that cluster is no longer needed: headwater tier release --from '{}' \
                  --cluster {cluster} --holder {}",
                 tier.url, hold.holder
             );
-            findings.push(of_tier(Reason::TierHeld, message).with_remedy(remedy));
+            findings.push(tier_finding(Reason::TierHeld, message).with_remedy(remedy));
         }
-        if let Some(why) = &facts.unusable {
-            let message = format!("nothing is uploaded: {why}");
-            findings.push(of_tier(Reason::TierUnusable, message));
+        if let Some(cause) = &status.unusable {
+            let message = format!("nothing is uploaded: {cause}");
+            findings.push(tier_finding(Reason::TierUnusable, message));
         }
-        if let (Some(failing), Some((error, _))) = (facts.failing_since_ms, &facts.last_error)
-            && since(failing) >= tier.settings.failing_tolerated
+        if let (Some(failing), Some((error, _))) = (status.failing_since_ms, &status.last_error)
+            && elapsed_since(failing) >= tier.settings.failing_tolerated
         {
-            let seconds = since(failing).as_secs();
+            let seconds = elapsed_since(failing).as_secs();
             let message =
                 format!("requests to the object store have been failing for {seconds} s: {error}");
-            findings.push(of_tier(Reason::TierUnavailable, message));
+            findings.push(tier_finding(Reason::TierUnavailable, message));
         }
-        if let Some(oldest) = facts.backlog_since_ms
-            && since(oldest) >= tier.settings.backlog_tolerated
+        if let Some(oldest) = status.backlog_since_ms
+            && elapsed_since(oldest) >= tier.settings.backlog_tolerated
         {
             let message = format!(
                 "{} sealed segments, {} MiB, are waiting for upload, the oldest for {} min",
-                facts.backlog_segments,
-                facts.backlog_bytes >> 20,
-                since(oldest).as_secs() / 60
+                status.backlog_segments,
+                status.backlog_bytes >> 20,
+                elapsed_since(oldest).as_secs() / 60
             );
-            findings.push(of_tier(Reason::TierBacklog, message));
+            findings.push(tier_finding(Reason::TierBacklog, message));
         }
         // Other failures are transient, or are reported as TIER_UNAVAILABLE or TIER_BACKLOG.
         let image = self.image();
-        for (key, why) in &facts.blocked {
+        for (key, cause) in &status.blocked {
             let has_copies = image.partition(*key).is_some_and(|it| it.isr.len() > 1);
-            let remedy = match why.damage {
+            let remedy = match cause.damage {
                 None => continue,
                 Some(Damage::Object) => {
                     "run `headwater tier verify`, and restore the objects that it names"
@@ -201,7 +205,7 @@ impl Broker {
                 Finding::new(
                     Reason::TierUploadBlocked,
                     format!("{name}/{}", key.index),
-                    format!("uploads of this partition are blocked: {}", why.reason),
+                    format!("uploads of this partition are blocked: {}", cause.reason),
                 )
                 .with_remedy(remedy),
             );
@@ -210,17 +214,17 @@ impl Broker {
     }
 
     /// Raised while this broker's `topics.*` settings differ from the cluster's effective defaults.
-    fn other_defaults(&self) -> Option<Finding> {
-        let (image, own) = (self.image(), &self.settings.topics);
+    fn topic_defaults_finding(&self) -> Option<Finding> {
+        let (image, local) = (self.image(), &self.settings.topics);
         let cluster = image.topic_defaults()?;
-        let mut in_force = cluster.config.effective(&own.effective());
+        let mut effective = cluster.config.effective(&local.effective());
         // Until the last broker is upgraded, the cluster keeps the older brokers' smaller default
         // batch size.
-        if !image.supports(KAFKA_LEVEL) && u64::from(in_force.message_bytes_max) == MIB {
-            in_force.message_bytes_max = EffectiveConfig::default().message_bytes_max;
+        if !image.supports(KAFKA_LEVEL) && u64::from(effective.message_bytes_max) == MIB {
+            effective.message_bytes_max = EffectiveConfig::default().message_bytes_max;
         }
-        let is_same = cluster.partitions == own.partitions
-            && [in_force, image.default_config(&own.effective())].contains(&own.effective());
+        let is_same = cluster.partitions == local.partitions
+            && [effective, image.default_config(&local.effective())].contains(&local.effective());
         let message = "this broker's topics.* settings are not in effect; the cluster keeps its topic \
              defaults until every broker runs with the same new values";
         (!is_same).then(|| {
@@ -230,7 +234,7 @@ impl Broker {
     }
 
     /// Raised for large topics that rely on compaction to stay small.
-    fn not_compacted(&self) -> Vec<Finding> {
+    fn compaction_findings(&self) -> Vec<Finding> {
         let image = self.image();
         let compact = Some(CleanupPolicy::Compact);
         let topics = image
@@ -253,24 +257,24 @@ impl Broker {
         large.map(finding).collect()
     }
 
-    fn tier_room(&self) -> Option<TierRoom> {
+    fn tier_location(&self) -> Option<TierLocation> {
         let tier = self.tier.as_ref()?;
-        let backlog_bytes = tier.state.facts().backlog_bytes;
-        Some(match tier.eager {
-            true => TierRoom::Shared,
-            false => TierRoom::Elsewhere { backlog_bytes },
+        let backlog_bytes = tier.state.status().backlog_bytes;
+        Some(match tier.shares_disk {
+            true => TierLocation::SameDisk,
+            false => TierLocation::Remote { backlog_bytes },
         })
     }
 
     /// Raised if a topic has tiered records but this broker has no tier configured.
-    fn tier_missing(&self) -> Option<Finding> {
+    fn missing_tier_finding(&self) -> Option<Finding> {
         let image = self.image();
-        let own = Some(self.identity.broker_id);
+        let own_id = Some(self.identity.broker_id);
         let tiered = image.topics().find(|topic| {
             topic
                 .partitions
                 .iter()
-                .any(|partition| partition.leader == own && partition.tier.is_some())
+                .any(|partition| partition.leader == own_id && partition.tier.is_some())
         })?;
         Some(Finding::new(
             Reason::TierNotConfigured,

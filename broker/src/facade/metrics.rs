@@ -32,13 +32,13 @@ impl Broker {
         let memory = &self.memory;
         let ingest = memory.ingest.used_bytes();
         metrics.produce_in_flight_bytes.set(ingest as i64);
-        let answers = memory.answers.used_bytes();
-        metrics.fetch_in_flight_bytes.set(answers as i64);
+        let responses = memory.responses.used_bytes();
+        metrics.fetch_in_flight_bytes.set(responses as i64);
         let groups = memory.groups.used_bytes();
         metrics.groups_memory_bytes.set(groups as i64);
-        metrics.findings.show(&self.all_findings());
+        metrics.findings.update(&self.all_findings());
         let quorum = self.metadata.quorum();
-        metrics.cluster.show(&self.image(), &quorum);
+        metrics.cluster.update(&self.image(), &quorum);
         let leads = quorum.leader == Some(self.identity.broker_id);
         metrics.quorum_leader.set(i64::from(leads));
     }

@@ -13,7 +13,7 @@ use crate::error::BrokerError;
 impl Broker {
     /// Starts an operation, which then continues in the background, and returns its plan. With
     /// `validate_only`, nothing is changed.
-    pub async fn operate(
+    pub async fn start_operation(
         &self,
         principal: &Principal,
         operation: Operation,
@@ -29,17 +29,19 @@ impl Broker {
         // A tier stored on a lost disk is lost with it.
         let keeps_tier = !matches!(operation, Operation::Replace { .. });
         let planned = operation.plan(&image)?;
-        let copied = planned.plan.moves.iter().filter(|one| {
+        let copied = planned.plan.moves.iter().filter(|replica_move| {
             keeps_tier
-                && one
+                && replica_move
                     .after
                     .replicas
                     .iter()
-                    .any(|id| !one.before.replicas.contains(id))
+                    .any(|id| !replica_move.before.replicas.contains(id))
         });
-        let topics: BTreeSet<TopicId> = copied.map(|one| TopicId(one.partition.topic)).collect();
+        let topics: BTreeSet<TopicId> = copied
+            .map(|replica_move| TopicId(replica_move.partition.topic))
+            .collect();
         for topic in topics.into_iter().filter_map(|id| image.topic_by_id(id)) {
-            self.check_reach("replicas", topic)?;
+            self.check_tier_is_shared("replicas", topic)?;
         }
         if !validate_only {
             for command in planned.commands {
@@ -51,7 +53,7 @@ impl Broker {
 
     /// Proposes a command about a broker, first raising the feature level if the command requires
     /// it.
-    pub(crate) async fn command(
+    pub(crate) async fn propose_broker_command(
         &self,
         principal: &Principal,
         command: Command,

@@ -4,16 +4,16 @@ use futures::future::join_all;
 
 use super::{Broker, Route, blocking};
 use crate::error::BrokerError;
-use crate::partition::read::{PartitionRef, Position, Resolved};
+use crate::partition::read::{PartitionRef, Position, ResolvedPosition};
 
 impl Broker {
     /// Resolves positions without blocking the runtime's threads.
     pub async fn resolve(
         &self,
-        questions: Vec<Result<(Route, Position), BrokerError>>,
-    ) -> Vec<Result<Resolved, BrokerError>> {
-        join_all(questions.into_iter().map(|question| async {
-            let (partition, position) = question?;
+        queries: Vec<Result<(Route, Position), BrokerError>>,
+    ) -> Vec<Result<ResolvedPosition, BrokerError>> {
+        join_all(queries.into_iter().map(|query| async {
+            let (partition, position) = query?;
             self.resolve_at(&partition, position).await
         }))
         .await
@@ -24,10 +24,10 @@ impl Broker {
         &self,
         partition: &Route,
         position: Position,
-    ) -> Result<Resolved, BrokerError> {
+    ) -> Result<ResolvedPosition, BrokerError> {
         match partition {
-            Route::Here(partition) => self.resolve_one(partition, position).await,
-            Route::At(elsewhere) => self.forwarding().resolve(elsewhere, position).await,
+            Route::Local(partition) => self.resolve_one(partition, position).await,
+            Route::Remote(remote) => self.forwarding().resolve(remote, position).await,
         }
     }
 
@@ -37,16 +37,16 @@ impl Broker {
         &self,
         partition: &PartitionRef,
         position: Position,
-    ) -> Result<Resolved, BrokerError> {
-        partition.handle.shown.opened().await;
-        let Position::Timestamp(asked_ms) = position else {
+    ) -> Result<ResolvedPosition, BrokerError> {
+        partition.handle.publisher.wait_opened().await;
+        let Position::Timestamp(target_ms) = position else {
             return partition.resolve(position);
         };
         loop {
             let local_start = partition.published()?.view.local_start();
-            let found = self.find_time_in_tier(partition, local_start, asked_ms);
+            let found = self.find_time_in_tier(partition, local_start, target_ms);
             if let Some((offset, timestamp_ms)) = found.await? {
-                return Ok(Resolved {
+                return Ok(ResolvedPosition {
                     offset,
                     timestamp_ms: Some(timestamp_ms),
                     bounds: partition.bounds()?,
@@ -55,9 +55,9 @@ impl Broker {
             let on_disk = partition.clone();
             // A decoded batch can be large, so lookups are serialized. The lock is held even if the
             // caller is cancelled.
-            let turn = self.shared.searching.clone().lock_owned().await;
+            let guard = self.shared.timestamp_lookup_lock.clone().lock_owned().await;
             let resolved = blocking(move || {
-                let _turn = turn;
+                let _guard = guard;
                 on_disk.resolve(position)
             })
             .await;

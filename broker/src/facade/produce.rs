@@ -35,7 +35,7 @@ pub struct ProduceRequest {
     /// Position of the request in its produce stream.
     pub order: Option<Order>,
     /// The rule that identifies a retry as a duplicate.
-    pub duplicate_if: DuplicateMatch,
+    pub duplicate_match: DuplicateMatch,
     /// Decides whether an unknown producer may resume with this batch.
     pub pipeline: PipelinePosition,
 }
@@ -59,7 +59,7 @@ pub struct RecordsRequest {
 }
 
 /// The produce result of one partition.
-pub struct Produced {
+pub struct ProduceResult {
     pub partition: u32,
     pub result: Result<Outcome, BrokerError>,
 }
@@ -76,7 +76,7 @@ impl Broker {
     }
 
     /// Appends one batch and waits for its outcome.
-    pub async fn produce(&self, request: ProduceRequest) -> Produced {
+    pub async fn produce(&self, request: ProduceRequest) -> ProduceResult {
         let topic = request.partition.topic().clone();
         let partition = request.partition.key().index;
         let (records, bytes) = (
@@ -84,35 +84,35 @@ impl Broker {
             request.batch.bytes().len(),
         );
         let memory = self.reserve_request(bytes).await;
-        let (sender, answer) = oneshot::channel();
+        let (sender, response) = oneshot::channel();
         self.append(request, ReplyRoute::Call(sender), memory);
-        let result = answer.await.unwrap_or(Err(Rejection::OutcomeUnknown));
-        let result = result.map_err(|refusal| BrokerError::Refused {
+        let result = response.await.unwrap_or(Err(Rejection::OutcomeUnknown));
+        let result = result.map_err(|rejection| BrokerError::Rejected {
             topic: topic.to_string(),
             partition,
-            refusal,
+            rejection,
         });
         self.observe_produce(records, bytes, result.as_ref().err());
-        Produced { partition, result }
+        ProduceResult { partition, result }
     }
 
     /// Must follow each [`Broker::append`] of a client's batch.
     pub fn observe_produce(&self, records: u32, bytes: usize, error: Option<&BrokerError>) {
         self.metrics
             .observe_produce(records, bytes, error.is_none());
-        if let Some(BrokerError::Refused { refusal, .. }) = error {
-            self.raise_producer_limit(refusal);
+        if let Some(BrokerError::Rejected { rejection, .. }) = error {
+            self.raise_producer_limit(rejection);
         }
     }
 
     /// Raises the feature level in the background if a batch was rejected because of the lower
     /// producer limit and all brokers support the higher one. The producer's retry then succeeds.
-    fn raise_producer_limit(&self, refusal: &Rejection) {
+    fn raise_producer_limit(&self, rejection: &Rejection) {
         let (image, level) = (self.image(), KAFKA_LEVEL);
-        let is_due = matches!(refusal, Rejection::TooManyProducers { .. })
+        let should_raise = matches!(rejection, Rejection::TooManyProducers { .. })
             && image.feature_level() < level
             && image.brokers().all(|it| it.feature_level_max >= level);
-        if is_due && let Ok(guard) = self.shared.raising.clone().try_lock_owned() {
+        if should_raise && let Ok(guard) = self.shared.feature_level_lock.clone().try_lock_owned() {
             let metadata = self.metadata.clone();
             tokio::spawn(async move {
                 let _guard = guard;
@@ -132,7 +132,7 @@ impl Broker {
             acks,
             expected_offset,
             order,
-            duplicate_if,
+            duplicate_match,
             pipeline,
         } = request;
         let append = Append {
@@ -141,17 +141,17 @@ impl Broker {
             acks,
             expected_offset,
             order,
-            duplicate_match: duplicate_if,
+            duplicate_match,
             pipeline,
         };
         let reply = ReplyTo::new(route, Some(memory));
         match partition {
-            Route::Here(partition) => {
+            Route::Local(partition) => {
                 self.storage.charge(append.batch.bytes().len());
                 partition.handle.append(append, reply);
             }
-            Route::At(elsewhere) => {
-                let (leader, key) = (elsewhere.leader, elsewhere.key);
+            Route::Remote(remote) => {
+                let (leader, key) = (remote.leader, remote.key);
                 self.forwarding().append(leader, key, append, reply);
             }
         }
@@ -162,7 +162,7 @@ impl Broker {
         &self,
         principal: &Principal,
         request: RecordsRequest,
-    ) -> Result<Vec<Produced>, BrokerError> {
+    ) -> Result<Vec<ProduceResult>, BrokerError> {
         let appends = self.split(principal, request)?;
         let appends = appends.into_iter().map(|append| self.produce(append));
         Ok(futures::future::join_all(appends).await)
@@ -180,23 +180,26 @@ impl Broker {
         let keyless = next.fetch_add(1, Ordering::Relaxed) % u64::from(partitions);
         let compression = request.compression.unwrap_or(self.compression_of(topic));
         let mut parts: BTreeMap<i32, Vec<(Record, bool)>> = BTreeMap::new();
-        for (record, has_time) in request.records {
+        for (record, has_timestamp) in request.records {
             let partition = request.partition.unwrap_or_else(|| match &record.key {
                 Some(key) => partition_for_key(key, partitions) as i32,
                 None => keyless as i32,
             });
-            parts.entry(partition).or_default().push((record, has_time));
+            parts
+                .entry(partition)
+                .or_default()
+                .push((record, has_timestamp));
         }
         let append = |(partition, records)| {
-            let partition = self.way_of(principal, topic, partition)?;
-            let (batch, duplicate_if) = self.encode(records, compression, request.producer)?;
+            let partition = self.route_for(principal, topic, partition)?;
+            let (batch, duplicate_match) = self.encode(records, compression, request.producer)?;
             Ok(ProduceRequest {
                 partition,
                 batch,
                 acks: request.acks,
                 expected_offset: request.expected_offset,
                 order: None,
-                duplicate_if,
+                duplicate_match,
                 pipeline: PipelinePosition::Unknown,
             })
         };
@@ -235,8 +238,8 @@ impl Broker {
             builder = builder.producer(producer);
         }
         let arrived_ms = self.clock.now().wall_ms;
-        for (mut record, has_time) in records {
-            if !has_time {
+        for (mut record, has_timestamp) in records {
+            if !has_timestamp {
                 record.timestamp_ms = arrived_ms;
             }
             builder.push(&record)?;
@@ -253,7 +256,7 @@ impl Broker {
     pub fn close_stream(&self, stream: OrderStream, keys: impl IntoIterator<Item = PartitionKey>) {
         for key in keys {
             let shard = self.registry.shard_of(key);
-            shard.send(Message::To(key, Input::StreamClosed(stream)));
+            shard.send(Message::Input(key, Input::StreamClosed(stream)));
         }
         if let Some(forwarding) = &self.forwarding {
             forwarding.end_stream(stream);

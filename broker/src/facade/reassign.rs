@@ -40,7 +40,9 @@ impl Broker {
         loop {
             let results = self.check_reassignments(&self.image(), batch);
             let valid = batch.iter().zip(&results).filter(|(_, it)| it.is_ok());
-            let moves: Vec<_> = valid.map(|(one, _)| one.clone()).collect();
+            let moves: Vec<_> = valid
+                .map(|(replica_move, _)| replica_move.clone())
+                .collect();
             if moves.is_empty() {
                 return Ok(results);
             }
@@ -59,18 +61,18 @@ impl Broker {
         moves: &[ReplicaMove],
     ) -> Vec<Result<(), BrokerError>> {
         // The check visits all partitions of a topic, so its result is cached per topic.
-        let mut unreachable = HashMap::new();
-        let check = |one: &ReplicaMove| {
-            let target = image.check_reassignment(one)?;
-            let topic = image.topic_by_id(TopicId(one.partition.topic));
+        let mut tier_problems = HashMap::new();
+        let check = |replica_move: &ReplicaMove| {
+            let target = image.check_reassignment(replica_move)?;
+            let topic = image.topic_by_id(TopicId(replica_move.partition.topic));
             let topic = topic.expect("the reassignment was validated");
-            let present = &topic.partitions[one.partition.index as usize].replicas;
-            if target.iter().all(|id| present.contains(id)) {
+            let current = &topic.partitions[replica_move.partition.index as usize].replicas;
+            if target.iter().all(|id| current.contains(id)) {
                 return Ok(());
             }
-            let problem = unreachable.entry(topic.id).or_insert_with(|| {
-                let reach = self.check_reach("replicas", topic);
-                reach.err().map(|error| error.to_string())
+            let problem = tier_problems.entry(topic.id).or_insert_with(|| {
+                let checked = self.check_tier_is_shared("replicas", topic);
+                checked.err().map(|error| error.to_string())
             });
             let error = |problem| Err(BrokerError::invalid("assignments", problem));
             problem.as_deref().map_or(Ok(()), error)
@@ -90,12 +92,12 @@ impl Broker {
         let before = self.image();
         let has_winner =
             |key: &PartitionKey| matches!(before.election(*key, kind), Some(Election::Winner(_)));
-        let due: Vec<PartitionKey> = partitions.iter().copied().filter(has_winner).collect();
-        if kind == ElectionKind::Unclean && !due.is_empty() {
-            let partitions = due.len();
+        let electable: Vec<PartitionKey> = partitions.iter().copied().filter(has_winner).collect();
+        if kind == ElectionKind::Unclean && !electable.is_empty() {
+            let partitions = electable.len();
             tracing::warn!(%principal, partitions, "an unclean election was requested; it can lose acknowledged records");
         }
-        for batch in due.chunks(MOVES_PER_COMMAND_MAX) {
+        for batch in electable.chunks(MOVES_PER_COMMAND_MAX) {
             let partitions = batch.to_vec();
             let command = Command::ElectLeaders(ElectLeaders { kind, partitions });
             self.propose_at_level(command).await?;

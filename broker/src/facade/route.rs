@@ -8,7 +8,7 @@ use super::{Broker, CLIENT_LISTENER};
 use crate::auth::{Action, Principal};
 use crate::error::BrokerError;
 use crate::partition::read::PartitionRef;
-use crate::partition::route::{Elsewhere, Route};
+use crate::partition::route::{RemotePartition, Route};
 
 impl Broker {
     /// Returns the route to a partition. A partition without a leader is offline.
@@ -17,15 +17,15 @@ impl Broker {
             .partitions
             .get(index.0 as usize)
             .and_then(|partition| partition.leader);
-        let here = leader == Some(self.identity.broker_id);
+        let is_local = leader == Some(self.identity.broker_id);
         let handle = self.registry.get(topic.id.partition(index));
-        match (handle.filter(|_| here), leader) {
-            (Some(handle), _) => Ok(Route::Here(PartitionRef {
+        match (handle.filter(|_| is_local), leader) {
+            (Some(handle), _) => Ok(Route::Local(PartitionRef {
                 topic: topic.name.as_str().into(),
                 partition: index.0,
                 handle,
             })),
-            (None, Some(leader)) if !here => Ok(Route::At(Elsewhere {
+            (None, Some(leader)) if !is_local => Ok(Route::Remote(RemotePartition {
                 topic: topic.name.as_str().into(),
                 key: topic.id.partition(index),
                 leader,
@@ -38,7 +38,7 @@ impl Broker {
     }
 
     /// Looks up a partition, authorises `action` on its topic and returns the route to its leader.
-    pub fn way(
+    pub fn authorized_route(
         &self,
         principal: &Principal,
         action: Action,
@@ -47,31 +47,31 @@ impl Broker {
     ) -> Result<Route, BrokerError> {
         let image = self.image();
         let topic = self.topic(&image, principal, action, topic)?;
-        self.way_of(principal, topic, partition)
+        self.route_for(principal, topic, partition)
     }
 
     /// Returns the route to a partition of an already authorised topic. A direct principal gets an
     /// error with the leader's address instead of a remote route.
-    pub fn way_of(
+    pub fn route_for(
         &self,
         principal: &Principal,
         topic: &Topic,
         partition: i32,
     ) -> Result<Route, BrokerError> {
         match self.route(topic, index_of(topic, partition)?)? {
-            Route::At(elsewhere) if principal.is_direct() || self.forwarding.is_none() => {
-                Err(self.led_elsewhere(&elsewhere))
+            Route::Remote(remote) if principal.is_direct() || self.forwarding.is_none() => {
+                Err(self.not_leader_error(&remote))
             }
             route => Ok(route),
         }
     }
 
-    fn led_elsewhere(&self, elsewhere: &Elsewhere) -> BrokerError {
-        BrokerError::LedElsewhere {
-            topic: elsewhere.topic.to_string(),
-            partition: elsewhere.key.index,
-            leader: elsewhere.leader,
-            address: self.client_address(elsewhere.leader),
+    fn not_leader_error(&self, remote: &RemotePartition) -> BrokerError {
+        BrokerError::NotLeader {
+            topic: remote.topic.to_string(),
+            partition: remote.key.index,
+            leader: remote.leader,
+            address: self.client_address(remote.leader),
         }
     }
 
@@ -79,8 +79,8 @@ impl Broker {
     pub fn partition_of(&self, topic: &Topic, partition: i32) -> Result<PartitionRef, BrokerError> {
         let index = index_of(topic, partition)?;
         match self.route(topic, index)? {
-            Route::Here(partition) => Ok(partition),
-            Route::At(elsewhere) => Err(self.led_elsewhere(&elsewhere)),
+            Route::Local(partition) => Ok(partition),
+            Route::Remote(remote) => Err(self.not_leader_error(&remote)),
         }
     }
 
@@ -146,29 +146,35 @@ impl Broker {
 
     /// Refines a `PartitionOffline` error for a partition that was resolved earlier: its topic may
     /// since have been deleted, or another broker may lead it.
-    pub fn explain(&self, partition: &PartitionRef, error: BrokerError) -> BrokerError {
+    pub fn refine_offline_error(
+        &self,
+        partition: &PartitionRef,
+        error: BrokerError,
+    ) -> BrokerError {
         if !matches!(error, BrokerError::PartitionOffline { .. }) {
             return error;
         }
         let (image, key) = (self.image(), partition.handle.key);
-        let Some(known) = image.partition(key) else {
+        let Some(current) = image.partition(key) else {
             return BrokerError::TopicNotFound {
                 topic: partition.topic.to_string(),
                 nearest: Vec::new(),
             };
         };
-        match known.leader {
-            Some(leader) if leader != self.identity.broker_id => self.led_elsewhere(&Elsewhere {
-                topic: partition.topic.clone(),
-                key,
-                leader,
-            }),
+        match current.leader {
+            Some(leader) if leader != self.identity.broker_id => {
+                self.not_leader_error(&RemotePartition {
+                    topic: partition.topic.clone(),
+                    key,
+                    leader,
+                })
+            }
             _ => error,
         }
     }
 
     /// Returns the routes to all partitions of a topic.
-    pub fn ways(
+    pub fn authorized_routes(
         &self,
         principal: &Principal,
         action: Action,
@@ -178,7 +184,7 @@ impl Broker {
         let topic = self.topic(&image, principal, action, topic)?;
         let partitions = 0..topic.partitions.len() as i32;
         partitions
-            .map(|index| self.way_of(principal, topic, index))
+            .map(|index| self.route_for(principal, topic, index))
             .collect()
     }
 }

@@ -14,7 +14,7 @@ use super::Broker;
 use crate::auth::{Action, Principal, Resource};
 use crate::error::BrokerError;
 use crate::partition::read::PartitionRef;
-use crate::tier::{BrokerTier, TierFacts, head};
+use crate::tier::{BrokerTier, TierStatusSnapshot, head};
 
 /// The tier status of one partition.
 pub struct PartitionTier {
@@ -51,8 +51,8 @@ impl Broker {
     }
 
     /// Returns the tier's observed state, or `None` if no tier is configured.
-    pub fn tier_facts(&self) -> Option<TierFacts> {
-        self.tier.as_ref().map(|tier| tier.state.facts())
+    pub fn tier_state(&self) -> Option<TierStatusSnapshot> {
+        self.tier.as_ref().map(|tier| tier.state.status())
     }
 
     /// Returns the tier status of the local partitions of `topics`, or of all topics if it is
@@ -64,34 +64,34 @@ impl Broker {
         timeout: Duration,
     ) -> Result<Vec<PartitionTier>, BrokerError> {
         let image = self.image();
-        let facts = self.tier_facts().unwrap_or_default();
-        let mut asked = Vec::new();
+        let state = self.tier_state().unwrap_or_default();
+        let mut targets = Vec::new();
         for topic in self.tier_topics(&image, principal, topics)? {
             let tiering = self.tier.is_some() && self.effective(topic).tiering;
             for (index, partition) in topic.partitions.iter().enumerate() {
-                let Ok(reference) = self.partition_of(topic, index as i32) else {
+                let Ok(partition_ref) = self.partition_of(topic, index as i32) else {
                     continue;
                 };
-                asked.push((reference, tiering, partition.tier.map(head)));
+                targets.push((partition_ref, tiering, partition.tier.map(head)));
             }
         }
         let deadline = Instant::now() + timeout;
-        let status = asked.into_iter().map(|(partition, tiering, head)| {
-            let blocked = facts.blocked.get(&partition.handle.key).cloned();
-            let uploading = facts.uploading.get(&partition.handle.key).copied();
+        let status = targets.into_iter().map(|(partition, tiering, head)| {
+            let blocked = state.blocked.get(&partition.handle.key).cloned();
+            let uploading = state.uploading.get(&partition.handle.key).copied();
             async move {
                 let view = timeout_at(deadline, partition.handle.tier_view());
                 let view = view.await.ok()??;
-                let shown = partition.handle.published()?;
-                let (tiered, unreadable) = self.tiered(&partition, head, deadline).await;
+                let published = partition.handle.published()?;
+                let (tiered, unreadable) = self.tiered_size(&partition, head, deadline).await;
                 Some(PartitionTier {
                     topic: partition.topic.to_string(),
                     partition: partition.partition,
                     tiering,
                     view,
                     head,
-                    high_watermark: shown.high_watermark,
-                    local_bytes: shown.size_bytes,
+                    high_watermark: published.high_watermark,
+                    local_bytes: published.size_bytes,
                     tiered,
                     uploading: uploading.unwrap_or_default(),
                     error: blocked.map(|failure| failure.reason).or(unreadable),
@@ -101,7 +101,7 @@ impl Broker {
         Ok(join_all(status).await.into_iter().flatten().collect())
     }
 
-    async fn tiered(
+    async fn tiered_size(
         &self,
         partition: &PartitionRef,
         head: Option<Head>,
@@ -113,8 +113,8 @@ impl Broker {
         let manifest = tier.tier.manifest(partition.handle.key, head.number);
         match timeout_at(deadline, manifest).await {
             Err(_) => {
-                let late = "the store did not return the manifest in time";
-                (None, Some(late.to_owned()))
+                let message = "the store did not return the manifest in time";
+                (None, Some(message.to_owned()))
             }
             Ok(Ok(manifest)) => {
                 let pages = manifest.pages.iter();

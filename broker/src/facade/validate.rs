@@ -10,18 +10,18 @@ use super::{Broker, blocking};
 use crate::error::BrokerError;
 use crate::limits::{
     VALIDATE_BUDGET_BYTES, VALIDATE_BUFFERED_BYTES_MAX, VALIDATE_INLINE_BYTES_MAX,
-    VALIDATE_INLINE_RATIO, VALIDATE_WINDOW_SHARE, VALIDATIONS_MAX,
+    VALIDATE_INLINE_RATIO, VALIDATE_WINDOW_DIVISOR, VALIDATIONS_MAX,
 };
 
 /// Permits for the blocking threads. Streamed validations can take seconds, so ordinary batches do not queue behind them.
-pub(super) struct Validations {
+pub(super) struct ValidationPermits {
     buffered: Arc<Semaphore>,
     streamed: Arc<Semaphore>,
 }
 
-impl Default for Validations {
-    fn default() -> Validations {
-        Validations {
+impl Default for ValidationPermits {
+    fn default() -> ValidationPermits {
+        ValidationPermits {
             buffered: Arc::new(Semaphore::new(VALIDATIONS_MAX)),
             streamed: Arc::new(Semaphore::new(1)),
         }
@@ -40,21 +40,22 @@ impl Broker {
         };
         let mut result = None;
         if batch.bytes().len() * ratio <= VALIDATE_INLINE_BYTES_MAX {
-            result = unless_too_large(inline(&batch).await);
+            result = unless_too_large(validate_inline(&batch).await);
         }
         let validations = &self.shared.validations;
         if result.is_none() {
             let bytes_max = VALIDATE_BUFFERED_BYTES_MAX;
             let decoding = Decoding::Buffered { bytes_max };
-            result = unless_too_large(on_thread(&batch, decoding, &validations.buffered).await);
+            result =
+                unless_too_large(validate_on_thread(&batch, decoding, &validations.buffered).await);
         }
         let result = match result {
             Some(result) => result,
             None => {
-                let window_bytes_max = self.settings.memory.limit.bytes / VALIDATE_WINDOW_SHARE;
+                let window_bytes_max = self.settings.memory.limit.bytes / VALIDATE_WINDOW_DIVISOR;
                 let window_bytes_max = usize::try_from(window_bytes_max).unwrap_or(usize::MAX);
                 let decoding = Decoding::Streamed { window_bytes_max };
-                on_thread(&batch, decoding, &validations.streamed).await
+                validate_on_thread(&batch, decoding, &validations.streamed).await
             }
         };
         Ok(result?.batch)
@@ -68,7 +69,7 @@ fn unless_too_large(result: Validation) -> Option<Validation> {
 }
 
 /// Charges the work to the task's budget, so that a request with many batches yields to other tasks.
-async fn inline(batch: &Batch) -> Validation {
+async fn validate_inline(batch: &Batch) -> Validation {
     let bytes_max = VALIDATE_INLINE_BYTES_MAX;
     let result = batch.validate(Decoding::Buffered { bytes_max });
     let bytes = result.as_ref().map_or(bytes_max, |ok| ok.decoded_bytes);
@@ -78,7 +79,11 @@ async fn inline(batch: &Batch) -> Validation {
     result
 }
 
-async fn on_thread(batch: &Batch, decoding: Decoding, permits: &Arc<Semaphore>) -> Validation {
+async fn validate_on_thread(
+    batch: &Batch,
+    decoding: Decoding,
+    permits: &Arc<Semaphore>,
+) -> Validation {
     // The blocking thread holds the permit, because it outlives a cancelled request.
     let permit = permits.clone().acquire_owned().await;
     let batch = batch.clone();

@@ -35,7 +35,7 @@ pub enum VerifyEvent {
 
 /// The summary of a verification.
 #[derive(Default)]
-pub struct Verified {
+pub struct VerifySummary {
     /// Partitions with objects in the tier that were checked.
     pub partitions: u64,
     /// Partitions that were skipped because this broker's metadata was stale.
@@ -59,7 +59,7 @@ struct Verifier<'a> {
     events: &'a mpsc::Sender<VerifyEvent>,
     objects: u64,
     bytes: u64,
-    verified: Verified,
+    summary: VerifySummary,
 }
 
 impl Broker {
@@ -71,7 +71,7 @@ impl Broker {
         topics: &[String],
         depth: Depth,
         events: mpsc::Sender<VerifyEvent>,
-    ) -> Result<Verified, BrokerError> {
+    ) -> Result<VerifySummary, BrokerError> {
         let tier = self.tier()?;
         let image = self.image();
         let topics = self.tier_topics(&image, principal, topics)?;
@@ -89,7 +89,7 @@ impl Broker {
             events: &events,
             objects: 0,
             bytes: 0,
-            verified: Verified::default(),
+            summary: VerifySummary::default(),
         };
         tokio::select! {
             verified = verifier.run(&targets) => Ok(verified),
@@ -131,19 +131,19 @@ fn targets(topic: &Topic) -> impl Iterator<Item = Target> + use<> {
 }
 
 impl Verifier<'_> {
-    async fn run(mut self, targets: &[Target]) -> Verified {
+    async fn run(mut self, targets: &[Target]) -> VerifySummary {
         for target in targets {
-            if self.partition(target).await.is_err() {
+            if self.verify_partition(target).await.is_err() {
                 break;
             }
         }
-        self.verified
+        self.summary
     }
 
-    async fn partition(&mut self, target: &Target) -> Result<(), Cancelled> {
+    async fn verify_partition(&mut self, target: &Target) -> Result<(), Cancelled> {
         // A stale head lacks new objects, and may reference objects that were legitimately deleted.
         if self.is_stale() {
-            self.verified.unchecked += 1;
+            self.summary.unchecked += 1;
             return Ok(());
         }
         let Some(head) = self.broker.current_head(target.key) else {
@@ -160,7 +160,7 @@ impl Verifier<'_> {
         for entry in &entries {
             if let Some(problem) = tier.verify_entry(target.key, entry, self.depth).await {
                 if self.is_stale() {
-                    self.verified.unchecked += 1;
+                    self.summary.unchecked += 1;
                     return Ok(());
                 }
                 // Retention may have deleted it since.
@@ -175,17 +175,17 @@ impl Verifier<'_> {
             self.send(VerifyEvent::Progress(self.objects, self.bytes))
                 .await?;
         }
-        self.verified.partitions += 1;
+        self.summary.partitions += 1;
         if is_intact && self.depth == Depth::Checksum {
             let subject = format!("{}/{}", target.topic, target.key.index);
-            self.verified.intact.push(subject);
+            self.summary.intact.push(subject);
         }
         Ok(())
     }
 
     fn is_stale(&self) -> bool {
         let now_ms = self.broker.clock.now().monotonic_ms;
-        self.broker.session.is_over(now_ms)
+        self.broker.session.is_expired(now_ms)
     }
 
     async fn report(&self, target: &Target, problem: Problem) -> Result<(), Cancelled> {

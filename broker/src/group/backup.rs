@@ -13,7 +13,7 @@ use super::parts::MonitorParts;
 use crate::limits::GROUP_BACKUP_TIMEOUT;
 
 /// The file in which a restore leaves the offsets for the first start.
-pub(crate) const RESTORED: &str = "restored-groups";
+pub(crate) const RESTORED_OFFSETS_FILE: &str = "restored-groups";
 
 /// The time and content of the last backup of each local coordinator.
 #[derive(Default)]
@@ -24,7 +24,11 @@ pub(super) struct Backup {
 impl Backup {
     /// Writes each coordinator's offsets if they have changed, at most once per snapshot interval.
     pub(super) async fn write(&mut self, parts: &MonitorParts, groups: &[GroupDescription]) {
-        let Some(tier) = parts.tier.as_ref().filter(|tier| !tier.state.is_given_up()) else {
+        let Some(tier) = parts
+            .tier
+            .as_ref()
+            .filter(|tier| !tier.state.has_lost_ownership())
+        else {
             return;
         };
         // Without a lease, another broker may already be the coordinator, and only that one may
@@ -37,7 +41,7 @@ impl Backup {
             let topic = image.groups_topic();
             let key = topic.map(|topic| topic.partition(PartitionIdx(partition)));
             let partition = key.and_then(|key| image.partition(key));
-            partition.is_some_and(|partition| partition.leader == Some(parts.metadata.own()))
+            partition.is_some_and(|partition| partition.leader == Some(parts.metadata.own_id()))
         };
         self.written.retain(|&partition, _| leads(partition));
         let mut coordinators: BTreeMap<u32, Vec<GroupOffsets>> = BTreeMap::new();

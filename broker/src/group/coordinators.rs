@@ -13,21 +13,21 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use super::attended::{Attendance, Attended};
 use super::driver::Driver;
 use super::parts::CoordinatorParts;
-use super::question::Question;
-use super::topics::Topics;
+use super::query::Query;
+use super::topics::TopologyCache;
+use super::watchers::{AssignmentWatch, MemberWatchers};
 use crate::findings::Finding;
-use crate::limits::{COORDINATOR_QUESTIONS_MAX, COORDINATOR_WAIT};
+use crate::limits::{COORDINATOR_QUERIES_MAX, COORDINATOR_WAIT};
 use crate::metadata::MetadataHandle;
 
 /// Handle to this broker's coordinators.
 #[derive(Default)]
 pub struct Groups {
     running: watch::Sender<BTreeMap<u32, Coordinator>>,
-    pub(super) attended: Attended,
-    pub(super) topics: Topics,
+    pub(super) watchers: MemberWatchers,
+    pub(super) topics: TopologyCache,
     /// Set while offsets from a backup are committed.
     pub(super) is_restoring: AtomicBool,
     findings: Mutex<Vec<Finding>>,
@@ -37,27 +37,27 @@ pub struct Groups {
 struct Coordinator {
     /// The leader epoch under which it writes.
     epoch: LeaderEpoch,
-    questions: mpsc::Sender<Question>,
+    queries: mpsc::Sender<Query>,
 }
 
 impl Groups {
     /// Sends a query to the coordinator of a partition of the groups topic, waiting briefly for it
     /// to start.
-    pub async fn ask_partition(
+    pub async fn query_partition(
         &self,
         partition: PartitionIdx,
         input: impl FnOnce(Ticket) -> Input + Send + 'static,
     ) -> Result<Response, Rejection> {
         let mut running = self.running.subscribe();
         let started = running.wait_for(|running| running.contains_key(&partition.0));
-        let questions = match timeout(COORDINATOR_WAIT, started).await {
-            Ok(Ok(running)) => running[&partition.0].questions.clone(),
+        let queries = match timeout(COORDINATOR_WAIT, started).await {
+            Ok(Ok(running)) => running[&partition.0].queries.clone(),
             _ => return Err(Rejection::NotCoordinator),
         };
-        let (reply, answer) = oneshot::channel();
+        let (reply, response) = oneshot::channel();
         let input = Box::new(input);
-        drop(questions.send(Question { input, reply }).await);
-        answer.await.unwrap_or(Err(Rejection::NotCoordinator))
+        drop(queries.send(Query { input, reply }).await);
+        response.await.unwrap_or(Err(Rejection::NotCoordinator))
     }
 
     /// Suspends the memory limit while offsets from a backup are committed.
@@ -80,8 +80,8 @@ impl Groups {
     }
 
     /// Registers a connection to be notified of its member's new assignments.
-    pub fn attend(&self, group: GroupKey, member: MemberId) -> Attendance {
-        self.attended.attend(group, member)
+    pub fn watch_assignments(&self, group: GroupKey, member: MemberId) -> AssignmentWatch {
+        self.watchers.watch(group, member)
     }
 }
 
@@ -97,7 +97,7 @@ pub(crate) async fn run(
     tokio::pin!(stopped);
     loop {
         topology.mark_unchanged();
-        let led = led(&parts.metadata);
+        let led = led_partitions(&parts.metadata);
         groups.running.send_if_modified(|running| {
             let before = running.len();
             running.retain(|partition, running| led.get(partition) == Some(&running.epoch));
@@ -105,15 +105,15 @@ pub(crate) async fn run(
             for (&partition, &epoch) in &led {
                 running.entry(partition).or_insert_with(|| {
                     is_changed = true;
-                    let (questions, asked) = mpsc::channel(COORDINATOR_QUESTIONS_MAX);
+                    let (queries, receiver) = mpsc::channel(COORDINATOR_QUERIES_MAX);
                     let driver = Driver::new(
                         groups.clone(),
                         parts.clone(),
                         PartitionIdx(partition),
-                        asked,
+                        receiver,
                     );
                     drivers.spawn(driver.run());
-                    Coordinator { epoch, questions }
+                    Coordinator { epoch, queries }
                 });
             }
             is_changed
@@ -129,15 +129,15 @@ pub(crate) async fn run(
 }
 
 /// Returns the partitions of the groups topic that this broker leads, with their leader epochs.
-fn led(metadata: &MetadataHandle) -> BTreeMap<u32, LeaderEpoch> {
+fn led_partitions(metadata: &MetadataHandle) -> BTreeMap<u32, LeaderEpoch> {
     let image = metadata.image();
     let topic = image.groups_topic().and_then(|id| image.topic_by_id(id));
     let partitions = topic
         .into_iter()
         .flat_map(|topic| (0..).zip(&topic.partitions));
-    let own = Some(metadata.own());
+    let own_id = Some(metadata.own_id());
     partitions
-        .filter(|(_, partition)| partition.leader == own)
+        .filter(|(_, partition)| partition.leader == own_id)
         .map(|(index, partition)| (index, partition.leader_epoch))
         .collect()
 }

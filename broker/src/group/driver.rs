@@ -20,9 +20,9 @@ use tokio::time::{Instant, interval, sleep};
 
 use super::coordinators::Groups;
 use super::parts::CoordinatorParts;
-use super::question::Question;
+use super::query::Query;
 use crate::limits::{
-    COORDINATOR_PAUSE, COORDINATOR_QUESTIONS_MAX, COORDINATOR_READ_BYTES, COORDINATOR_TICK,
+    COORDINATOR_BACKOFF, COORDINATOR_QUERIES_MAX, COORDINATOR_READ_BYTES, COORDINATOR_TICK,
     GROUP_MEMORY_WARNING_INTERVAL,
 };
 use crate::memory::GroupAccount;
@@ -31,7 +31,7 @@ use crate::partition::reply::{ReplyRoute, ReplyTo, StreamReply, StreamSlot};
 
 /// An error that prevents a coordinator from loading its groups.
 #[derive(Debug, thiserror::Error)]
-enum Unreadable {
+enum LoadError {
     #[error("the partition is not open")]
     Offline,
     #[error(transparent)]
@@ -45,7 +45,7 @@ pub(super) struct Driver {
     groups: Arc<Groups>,
     parts: Arc<CoordinatorParts>,
     partition: PartitionIdx,
-    questions: mpsc::Receiver<Question>,
+    queries: mpsc::Receiver<Query>,
 }
 
 impl Driver {
@@ -53,13 +53,13 @@ impl Driver {
         groups: Arc<Groups>,
         parts: Arc<CoordinatorParts>,
         partition: PartitionIdx,
-        questions: mpsc::Receiver<Question>,
+        queries: mpsc::Receiver<Query>,
     ) -> Driver {
         Driver {
             groups,
             parts,
             partition,
-            questions,
+            queries,
         }
     }
 
@@ -73,19 +73,19 @@ impl Driver {
                     ControlFlow::Continue(())
                 }
             };
-            if ended.is_break() || self.refuse().await.is_break() {
+            if ended.is_break() || self.reject_during_backoff().await.is_break() {
                 return;
             }
         }
     }
 
     /// Loads the groups by replaying the log.
-    async fn replay(&self) -> Result<(Arc<PartitionHandle>, Replay), Unreadable> {
-        let partition = self.find().ok_or(Unreadable::Offline)?;
-        partition.shown.opened().await;
-        let shown = partition.published().ok_or(Unreadable::Offline)?;
+    async fn replay(&self) -> Result<(Arc<PartitionHandle>, Replay), LoadError> {
+        let partition = self.find().ok_or(LoadError::Offline)?;
+        partition.publisher.wait_opened().await;
+        let published = partition.published().ok_or(LoadError::Offline)?;
         let read = move || {
-            let view = &shown.view;
+            let view = &published.view;
             let mut replay = Replay::new(view.log_start());
             while replay.end() < view.end() {
                 let slice = view.read(replay.end(), view.end(), COORDINATOR_READ_BYTES)?;
@@ -96,7 +96,7 @@ impl Driver {
             Ok(replay)
         };
         let replay = spawn_blocking(read).await;
-        let replay: Result<Replay, Unreadable> = replay.expect("reading does not panic");
+        let replay: Result<Replay, LoadError> = replay.expect("reading does not panic");
         Ok((partition, replay?))
     }
 
@@ -104,7 +104,7 @@ impl Driver {
     fn find(&self) -> Option<Arc<PartitionHandle>> {
         let image = self.parts.metadata.image();
         let key = image.groups_topic()?.partition(self.partition);
-        let is_leader = image.partition(key)?.leader == Some(self.parts.metadata.own());
+        let is_leader = image.partition(key)?.leader == Some(self.parts.metadata.own_id());
         self.parts.registry.get(key).filter(|_| is_leader)
     }
 
@@ -118,105 +118,110 @@ impl Driver {
         let (groups, parts) = (self.groups.clone(), self.parts.clone());
         let mut topology = parts.metadata.watch_topology();
         topology.mark_unchanged();
-        let topics = || groups.topics.of(&parts.metadata.image());
+        let topics = || groups.topics.get(&parts.metadata.image());
         let coordinator = Coordinator::new(parts.config, replay, topics(), &context(&parts));
         let (appended, mut outcomes) = mpsc::unbounded_channel();
-        let mut turns = Turns {
+        let mut running = ActiveCoordinator {
             groups: groups.clone(),
             parts: parts.clone(),
             partition,
             coordinator,
-            waiting: HashMap::new(),
+            pending_replies: HashMap::new(),
             next_ticket: 0,
-            appended,
-            appends: 0,
+            append_outcomes: appended,
+            appends_in_flight: 0,
             memory: parts.state_memory.account(),
             last_memory_warning: None,
         };
         let mut tick = interval(COORDINATOR_TICK);
         let mut inputs = Vec::new();
         loop {
-            turns.turn(std::mem::take(&mut inputs)).await;
-            let is_over = self.questions.is_closed() && self.questions.is_empty();
-            if is_over && turns.appends == 0 {
+            running.step(std::mem::take(&mut inputs)).await;
+            let is_closed = self.queries.is_closed() && self.queries.is_empty();
+            if is_closed && running.appends_in_flight == 0 {
                 return ControlFlow::Break(());
             }
             tokio::select! {
-                Some(question) = self.questions.recv() => {
-                    inputs.push(turns.ask(question));
-                    let more = std::iter::from_fn(|| self.questions.try_recv().ok());
-                    let more = more.take(COORDINATOR_QUESTIONS_MAX);
-                    inputs.extend(more.map(|question| turns.ask(question)));
+                Some(query) = self.queries.recv() => {
+                    inputs.push(running.register(query));
+                    let more = std::iter::from_fn(|| self.queries.try_recv().ok());
+                    let more = more.take(COORDINATOR_QUERIES_MAX);
+                    inputs.extend(more.map(|query| running.register(query)));
                 }
                 Some(StreamReply { result, .. }) = outcomes.recv() => {
-                    turns.appends -= 1;
-                    if let Err(refusal) = result {
-                        tracing::warn!(%refusal, partition = self.partition.0, "an append to the groups topic was rejected");
-                        if refusal == replica::Rejection::StorageFull {
+                    running.appends_in_flight -= 1;
+                    if let Err(rejection) = result {
+                        tracing::warn!(%rejection, partition = self.partition.0, "an append to the groups topic was rejected");
+                        if rejection == replica::Rejection::StorageFull {
                             let storage = parts.storage.clone();
-                            drop(spawn_blocking(move || storage.make_room_for_groups()).await);
+                            drop(spawn_blocking(move || storage.release_reserve_for_groups()).await);
                         }
-                        turns.abandon(&mut outcomes).await;
+                        running.abandon(&mut outcomes).await;
                         return ControlFlow::Continue(());
                     }
                 }
                 Ok(()) = topology.changed() => inputs.push(Input::Topology(topics())),
                 _ = tick.tick() => {
                     inputs.push(Input::Tick);
-                    turns.give_up(&mut inputs);
+                    running.collect_cancelled(&mut inputs);
                 }
             }
         }
     }
 
     /// Rejects all queries for a short backoff period.
-    async fn refuse(&mut self) -> ControlFlow<()> {
-        let pause = sleep(COORDINATOR_PAUSE);
-        tokio::pin!(pause);
+    async fn reject_during_backoff(&mut self) -> ControlFlow<()> {
+        let backoff = sleep(COORDINATOR_BACKOFF);
+        tokio::pin!(backoff);
         loop {
             tokio::select! {
-                question = self.questions.recv() => match question {
-                    Some(question) => drop(question.reply.send(Err(Rejection::NotCoordinator))),
+                query = self.queries.recv() => match query {
+                    Some(query) => drop(query.reply.send(Err(Rejection::NotCoordinator))),
                     None => return ControlFlow::Break(()),
                 },
-                () = &mut pause => return ControlFlow::Continue(()),
+                () = &mut backoff => return ControlFlow::Continue(()),
             }
         }
     }
 }
 
 /// A loaded coordinator with its pending queries and appends.
-struct Turns {
+struct ActiveCoordinator {
     groups: Arc<Groups>,
     parts: Arc<CoordinatorParts>,
     partition: Arc<PartitionHandle>,
     coordinator: Coordinator,
-    waiting: HashMap<Ticket, oneshot::Sender<Result<Response, Rejection>>>,
+    pending_replies: HashMap<Ticket, oneshot::Sender<Result<Response, Rejection>>>,
     next_ticket: u64,
-    appended: mpsc::UnboundedSender<StreamReply>,
+    append_outcomes: mpsc::UnboundedSender<StreamReply>,
     /// Number of appends in flight.
-    appends: usize,
+    appends_in_flight: usize,
     memory: GroupAccount,
     last_memory_warning: Option<Instant>,
 }
 
-impl Turns {
-    fn ask(&mut self, question: Question) -> Input {
+impl ActiveCoordinator {
+    fn register(&mut self, query: Query) -> Input {
         let ticket = Ticket(self.next_ticket);
         self.next_ticket += 1;
-        self.waiting.insert(ticket, question.reply);
-        (question.input)(ticket)
+        self.pending_replies.insert(ticket, query.reply);
+        (query.input)(ticket)
     }
 
     /// Reports cancelled queries to the coordinator, which may be waiting for other members on
     /// their behalf.
-    fn give_up(&mut self, inputs: &mut Vec<Input>) {
-        let gone = self.waiting.extract_if(|_, reply| reply.is_closed());
-        inputs.extend(gone.map(|(ticket, _)| Input::Cancelled(ticket)));
+    fn collect_cancelled(&mut self, inputs: &mut Vec<Input>) {
+        let cancelled = self
+            .pending_replies
+            .extract_if(|_, reply| reply.is_closed());
+        inputs.extend(cancelled.map(|(ticket, _)| Input::Cancelled(ticket)));
     }
 
-    async fn turn(&mut self, inputs: Vec<Input>) {
-        let committed = self.partition.published().map(|shown| shown.high_watermark);
+    async fn step(&mut self, inputs: Vec<Input>) {
+        let committed = self
+            .partition
+            .published()
+            .map(|published| published.high_watermark);
         let inputs = committed.map(Input::Committed).into_iter().chain(inputs);
         self.coordinator.set_memory_context(MemoryContext {
             other_bytes: self.memory.other_bytes(),
@@ -230,16 +235,16 @@ impl Turns {
                     base_offset: at,
                     batch,
                 } => self.append(at, batch).await,
-                Output::Response(ticket, answer) => self.answer(ticket, answer),
+                Output::Response(ticket, response) => self.respond(ticket, response),
                 Output::Assigned { group, member, .. } => {
-                    self.groups.attended.tell(group, member);
+                    self.groups.watchers.notify(group, member);
                 }
-                Output::AdvanceLogStart(start) => self.move_start(start),
+                Output::AdvanceLogStart(start) => self.advance_log_start(start),
             }
         }
     }
 
-    async fn append(&mut self, at: Offset, batch: Batch) {
+    async fn append(&mut self, expected_offset: Offset, batch: Batch) {
         let memory = self.parts.append_memory.take(batch.bytes().len()).await;
         self.parts.storage.charge_groups(batch.bytes().len());
         self.parts.storage.charge(batch.bytes().len());
@@ -247,28 +252,28 @@ impl Turns {
             ticket: Ticket(0),
             batch,
             acks: Acks::All,
-            expected_offset: Some(at),
+            expected_offset: Some(expected_offset),
             order: None,
             duplicate_match: DuplicateMatch::SameBytes,
             pipeline: PipelinePosition::Unknown,
         };
-        let slot = StreamSlot { lane: 0, index: 0 };
-        let route = ReplyRoute::Stream(self.appended.clone(), slot);
-        self.appends += 1;
+        let slot = StreamSlot { queue: 0, index: 0 };
+        let route = ReplyRoute::Stream(self.append_outcomes.clone(), slot);
+        self.appends_in_flight += 1;
         self.partition
             .append(append, ReplyTo::new(route, Some(memory)));
     }
 
-    fn answer(&mut self, ticket: Ticket, answer: Result<Response, Rejection>) {
-        self.warn_if_out_of_memory(&answer);
+    fn respond(&mut self, ticket: Ticket, response: Result<Response, Rejection>) {
+        self.warn_if_out_of_memory(&response);
         // Without a lease, another broker may already coordinate these groups.
-        let is_cut_off = context(&self.parts).lease_expired;
-        let answer = answer.and_then(|answer| match is_cut_off {
+        let has_lost_lease = context(&self.parts).lease_expired;
+        let response = response.and_then(|response| match has_lost_lease {
             true => Err(Rejection::NotCoordinator),
-            false => Ok(answer),
+            false => Ok(response),
         });
-        if let Some(reply) = self.waiting.remove(&ticket) {
-            drop(reply.send(answer));
+        if let Some(reply) = self.pending_replies.remove(&ticket) {
+            drop(reply.send(response));
         }
     }
 
@@ -296,23 +301,23 @@ impl Turns {
 
     /// Advances the log start. If this fails, the next coordinator only replays more than
     /// necessary.
-    fn move_start(&self, start: Offset) {
+    fn advance_log_start(&self, start: Offset) {
         let handle = self.partition.clone();
         tokio::spawn(async move {
-            if let Err(refusal) = handle.delete_records(Some(start)).await {
-                tracing::warn!(%refusal, "cannot delete old group records");
+            if let Err(rejection) = handle.delete_records(Some(start)).await {
+                tracing::warn!(%rejection, "cannot delete old group records");
             }
         });
     }
 
     /// Waits for this coordinator's in-flight appends to finish, then rejects all pending queries.
     async fn abandon(mut self, outcomes: &mut mpsc::UnboundedReceiver<StreamReply>) {
-        while self.appends > 0 && outcomes.recv().await.is_some() {
-            self.appends -= 1;
+        while self.appends_in_flight > 0 && outcomes.recv().await.is_some() {
+            self.appends_in_flight -= 1;
         }
         for output in self.coordinator.abandon() {
             if let Output::Response(ticket, _) = output {
-                self.waiting
+                self.pending_replies
                     .remove(&ticket)
                     .map(|reply| reply.send(Err(Rejection::NotCoordinator)));
             }

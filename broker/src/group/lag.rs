@@ -13,8 +13,8 @@ use tokio::time::interval;
 use super::backup::Backup;
 use super::coordinators::Groups;
 use super::parts::MonitorParts;
-use super::windows::{Look, Place, Windows};
-use crate::limits::{GROUP_LOOK_INTERVAL, GROUP_SERIES_MAX, GROUPS_PER_LOOK};
+use super::windows::{GroupSample, PartitionSample, Windows};
+use crate::limits::{GROUP_SAMPLE_INTERVAL, GROUP_SAMPLE_PAGE_SIZE, GROUP_SERIES_MAX};
 use crate::metrics::{GroupLag, GroupTopic};
 
 /// Samples the groups until `stopped` completes.
@@ -29,51 +29,52 @@ pub(crate) async fn watch(
         .tier
         .as_ref()
         .map(|tier| tier.settings.snapshot_interval);
-    let mut looks =
-        interval(GROUP_LOOK_INTERVAL.min(backup_interval.unwrap_or(GROUP_LOOK_INTERVAL)));
+    let mut samples =
+        interval(GROUP_SAMPLE_INTERVAL.min(backup_interval.unwrap_or(GROUP_SAMPLE_INTERVAL)));
     tokio::pin!(stopped);
     loop {
         tokio::select! {
-            _ = looks.tick() => {}
+            _ = samples.tick() => {}
             () = &mut stopped => return,
         }
-        let groups = all(&coordinators).await;
+        let groups = list_local_groups(&coordinators).await;
         backup.write(&parts, &groups).await;
-        let elsewhere = tokio::select! {
-            offsets = offsets_elsewhere(&parts, &groups) => offsets,
+        let remote = tokio::select! {
+            offsets = remote_offsets(&parts, &groups) => offsets,
             () = &mut stopped => return,
         };
-        let looking = parts.clone();
+        let sampling_broker = parts.clone();
         // Record timestamps are read from the disk.
-        let looked = tokio::task::spawn_blocking(move || look(&looking, &groups, &elsewhere));
-        let looks = looked.await.expect("sampling does not panic");
+        let sampled =
+            tokio::task::spawn_blocking(move || sample_groups(&sampling_broker, &groups, &remote));
+        let samples = sampled.await.expect("sampling does not panic");
         let now_ms = parts.clock.now().monotonic_ms;
-        if let Some(findings) = windows.look(now_ms, &looks) {
+        if let Some(findings) = windows.observe(now_ms, &samples) {
             coordinators.set_findings(findings);
         }
     }
 }
 
 /// Lists all groups that this broker coordinates.
-async fn all(coordinators: &Groups) -> Vec<GroupDescription> {
+async fn list_local_groups(coordinators: &Groups) -> Vec<GroupDescription> {
     let mut groups = Vec::new();
     for partition in coordinators.partitions() {
         let mut after: Option<GroupKey> = None;
         loop {
-            let behind = after.clone();
+            let cursor = after.clone();
             let input = move |ticket| Input::List {
                 ticket,
                 namespace: None,
-                after: behind,
-                max: GROUPS_PER_LOOK,
+                after: cursor,
+                max: GROUP_SAMPLE_PAGE_SIZE,
             };
-            let listed = coordinators.ask_partition(PartitionIdx(partition), input);
-            let Ok(Response::Groups(some)) = listed.await else {
+            let listed = coordinators.query_partition(PartitionIdx(partition), input);
+            let Ok(Response::Groups(page)) = listed.await else {
                 break;
             };
-            let is_last = some.len() < GROUPS_PER_LOOK;
-            after = some.last().map(|group| group.summary.key.clone());
-            groups.extend(some);
+            let is_last = page.len() < GROUP_SAMPLE_PAGE_SIZE;
+            after = page.last().map(|group| group.summary.key.clone());
+            groups.extend(page);
             if is_last {
                 break;
             }
@@ -84,15 +85,15 @@ async fn all(coordinators: &Groups) -> Vec<GroupDescription> {
 
 /// Returns the log start and high watermark of the groups' partitions that have no local replica.
 /// Sends one request per leader and topic.
-async fn offsets_elsewhere(
+async fn remote_offsets(
     parts: &MonitorParts,
     groups: &[GroupDescription],
 ) -> BTreeMap<PartitionKey, Range<Offset>> {
     let image = parts.metadata.image();
-    let read = groups.iter().flat_map(|group| &group.offsets);
-    let absent = read.filter(|(key, _)| !parts.metadata.holds(*key));
+    let committed = groups.iter().flat_map(|group| &group.offsets);
+    let not_local = committed.filter(|(key, _)| !parts.metadata.holds(*key));
     let leaders =
-        absent.filter_map(|(key, _)| Some((image.partition(*key)?.leader?, TopicId(key.topic))));
+        not_local.filter_map(|(key, _)| Some((image.partition(*key)?.leader?, TopicId(key.topic))));
     let leaders: BTreeSet<_> = leaders.collect();
     let mut offsets = BTreeMap::new();
     for (leader, id) in leaders {
@@ -112,64 +113,63 @@ async fn offsets_elsewhere(
 }
 
 /// Samples each group's progress, and publishes the lag metrics.
-fn look(
+fn sample_groups(
     parts: &MonitorParts,
     groups: &[GroupDescription],
-    elsewhere: &BTreeMap<PartitionKey, Range<Offset>>,
-) -> BTreeMap<GroupKey, Look> {
+    remote: &BTreeMap<PartitionKey, Range<Offset>>,
+) -> BTreeMap<GroupKey, GroupSample> {
     let image = parts.metadata.image();
     let now_ms = parts.clock.now().wall_ms;
     let mut lags: BTreeMap<GroupTopic, GroupLag> = BTreeMap::new();
-    let mut looks = BTreeMap::new();
+    let mut samples = BTreeMap::new();
     for group in groups {
         let key = &group.summary.key;
-        let read: BTreeSet<_> = group
+        let assigned: BTreeSet<_> = group
             .members
             .iter()
             .flat_map(|member| &member.assigned)
             .collect();
-        let mut places = BTreeMap::new();
+        let mut partitions = BTreeMap::new();
         for (partition, committed) in &group.offsets {
             let topic = image.topic_by_id(TopicId(partition.topic));
-            let shown = parts
+            let published = parts
                 .registry
                 .get(*partition)
                 .filter(|_| parts.metadata.holds(*partition))
                 .and_then(|handle| handle.published());
-            let here = shown
+            let local = published
                 .as_ref()
-                .map(|shown| shown.view.log_start()..shown.high_watermark);
-            let Some((topic, offsets)) = topic.zip(here.as_ref().or(elsewhere.get(partition)))
-            else {
+                .map(|published| published.view.log_start()..published.high_watermark);
+            let Some((topic, offsets)) = topic.zip(local.as_ref().or(remote.get(partition))) else {
                 continue;
             };
             let next = committed.offset.max(offsets.start);
             let lag = offsets.end.get().saturating_sub(next.get());
-            let since_ms = shown
+            let since_ms = published
                 .filter(|_| lag > 0)
-                .and_then(|shown| shown.view.batch_timestamp(next));
+                .and_then(|published| published.view.batch_timestamp(next));
             let name = GroupTopic {
                 namespace: key.namespace().to_owned(),
                 group: key.name().to_owned(),
                 topic: topic.name.to_string(),
             };
             if lags.len() < GROUP_SERIES_MAX || lags.contains_key(&name) {
-                let known = lags.entry(name).or_default();
-                known.records += lag;
+                let total = lags.entry(name).or_default();
+                total.records += lag;
                 let waited_ms = since_ms.map_or(0, |since_ms| now_ms.saturating_sub(since_ms));
-                known.ms = known.ms.max(waited_ms.max(0) as u64);
+                total.ms = total.ms.max(waited_ms.max(0) as u64);
             }
-            let place = Place {
+            let progress = PartitionSample {
                 name: format!("{}/{}", topic.name, partition.index),
-                is_read: read.contains(partition),
+                is_assigned: assigned.contains(partition),
                 offset: committed.offset,
                 lag,
             };
-            places.insert(*partition, place);
+            partitions.insert(*partition, progress);
         }
         let epoch = group.summary.epoch;
-        looks.insert(key.clone(), Look { epoch, places });
+        samples.insert(key.clone(), GroupSample { epoch, partitions });
     }
-    parts.metrics.show(groups.len(), lags);
-    looks
+    parts.metrics.update(groups.len(), lags);
+    samples
 }

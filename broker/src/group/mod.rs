@@ -4,19 +4,19 @@
 //! requests, time and topic metadata, appends its records, and replays the log after a failed
 //! append or a change of leader.
 
-mod attended;
 mod backup;
 mod coordinators;
 mod driver;
 mod lag;
 mod parts;
-mod question;
+mod query;
 mod topics;
+mod watchers;
 mod windows;
 
-pub use attended::Attendance;
-pub(crate) use backup::RESTORED;
+pub(crate) use backup::RESTORED_OFFSETS_FILE;
 pub use coordinators::Groups;
 pub(crate) use coordinators::run;
 pub(crate) use lag::watch;
 pub(crate) use parts::{CoordinatorParts, MonitorParts};
+pub use watchers::AssignmentWatch;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use headwater_core::group::GroupConfig;
 
 use crate::clock::Clock;
-use crate::memory::{GroupMemory, Peers};
+use crate::memory::{GroupMemory, PeerBudget};
 use crate::metadata::MetadataHandle;
 use crate::metrics::GroupMetrics;
 use crate::partition::registry::Registry;
@@ -24,7 +24,7 @@ pub(crate) struct CoordinatorParts {
     pub(crate) clock: Clock,
     pub(crate) state_memory: GroupMemory,
     /// For batches until they are committed.
-    pub(crate) append_memory: Peers,
+    pub(crate) append_memory: PeerBudget,
 }
 
 /// For the task that measures the groups' lag and backs up their offsets.

@@ -8,10 +8,10 @@ use parking_lot::Mutex;
 
 /// Caches the topology of the newest image seen so far.
 #[derive(Default)]
-pub(super) struct Topics(Mutex<(u64, Arc<Topology>)>);
+pub(super) struct TopologyCache(Mutex<(u64, Arc<Topology>)>);
 
-impl Topics {
-    pub(super) fn of(&self, image: &Image) -> Arc<Topology> {
+impl TopologyCache {
+    pub(super) fn get(&self, image: &Image) -> Arc<Topology> {
         let mut newest = self.0.lock();
         let revision = image.revision().0;
         if newest.0 < revision {

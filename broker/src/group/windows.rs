@@ -7,15 +7,15 @@ use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
 use crate::findings::{Finding, FindingReason};
-use crate::limits::{GROUP_ASSIGNMENTS_PER_WINDOW_MAX, GROUP_FINDINGS_MAX, GROUP_WINDOW};
+use crate::limits::{GROUP_FINDINGS_MAX, GROUP_REBALANCES_PER_WINDOW_MAX, GROUP_WINDOW};
 
 /// A sample of a group's progress in one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct PartitionSample {
     /// `topic/partition`, for messages.
     pub(super) name: String,
     /// Whether the partition is assigned to a member.
-    pub(super) is_read: bool,
+    pub(super) is_assigned: bool,
     pub(super) offset: Offset,
     /// Number of unconsumed records.
     pub(super) lag: u64,
@@ -23,26 +23,26 @@ pub(super) struct Place {
 
 /// A sample of a group's progress.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Look {
+pub(super) struct GroupSample {
     pub(super) epoch: GroupEpoch,
-    pub(super) places: BTreeMap<PartitionKey, Place>,
+    pub(super) partitions: BTreeMap<PartitionKey, PartitionSample>,
 }
 
 /// Statistics of one partition over one window.
-struct Course {
-    offset_before: Offset,
+struct WindowStats {
+    start_offset: Offset,
     /// Whether the partition has been assigned since the window started. False if it was first seen
     /// later.
-    is_read_throughout: bool,
-    lag_least: u64,
-    lag_most: u64,
+    is_assigned_throughout: bool,
+    lag_min: u64,
+    lag_max: u64,
     /// The maximum lag in the previous window.
-    lag_most_before: Option<u64>,
+    previous_lag_max: Option<u64>,
 }
 
 struct Group {
-    epoch_before: GroupEpoch,
-    partitions: BTreeMap<PartitionKey, Course>,
+    start_epoch: GroupEpoch,
+    partitions: BTreeMap<PartitionKey, WindowStats>,
 }
 
 /// Statistics of all groups over the current window.
@@ -54,29 +54,29 @@ pub(super) struct Windows {
 
 impl Windows {
     /// Records a sample of all groups. Returns the findings if the sample ends a window.
-    pub(super) fn look(
+    pub(super) fn observe(
         &mut self,
         now_ms: u64,
-        looks: &BTreeMap<GroupKey, Look>,
+        samples: &BTreeMap<GroupKey, GroupSample>,
     ) -> Option<Vec<Finding>> {
-        self.groups.retain(|group, _| looks.contains_key(group));
-        for (key, look) in looks {
+        self.groups.retain(|group, _| samples.contains_key(group));
+        for (key, sample) in samples {
             let group = self.groups.entry(key.clone()).or_insert_with(|| Group {
-                epoch_before: look.epoch,
+                start_epoch: sample.epoch,
                 partitions: BTreeMap::new(),
             });
             group
                 .partitions
-                .retain(|partition, _| look.places.contains_key(partition));
-            for (partition, place) in &look.places {
-                let begin = || Course {
-                    is_read_throughout: self.ends_at_ms == 0,
-                    ..Course::begin(place, None)
+                .retain(|partition, _| sample.partitions.contains_key(partition));
+            for (partition, progress) in &sample.partitions {
+                let new_stats = || WindowStats {
+                    is_assigned_throughout: self.ends_at_ms == 0,
+                    ..WindowStats::new(progress, None)
                 };
-                let course = group.partitions.entry(*partition).or_insert_with(begin);
-                course.is_read_throughout &= place.is_read;
-                course.lag_least = course.lag_least.min(place.lag);
-                course.lag_most = course.lag_most.max(place.lag);
+                let stats = group.partitions.entry(*partition).or_insert_with(new_stats);
+                stats.is_assigned_throughout &= progress.is_assigned;
+                stats.lag_min = stats.lag_min.min(progress.lag);
+                stats.lag_max = stats.lag_max.max(progress.lag);
             }
         }
         if now_ms < self.ends_at_ms {
@@ -88,19 +88,19 @@ impl Windows {
             return None;
         }
         let mut findings = Vec::new();
-        for (key, look) in looks {
+        for (key, sample) in samples {
             let group = self
                 .groups
                 .get_mut(key)
                 .expect("the group was just sampled");
-            findings.extend(group.judge(key, look));
-            group.epoch_before = look.epoch;
-            for (partition, place) in &look.places {
-                let course = group
+            findings.extend(group.evaluate(key, sample));
+            group.start_epoch = sample.epoch;
+            for (partition, progress) in &sample.partitions {
+                let stats = group
                     .partitions
                     .get_mut(partition)
                     .expect("the partition was just sampled");
-                *course = Course::begin(place, Some(course.lag_most));
+                *stats = WindowStats::new(progress, Some(stats.lag_max));
             }
         }
         findings.truncate(GROUP_FINDINGS_MAX);
@@ -108,24 +108,24 @@ impl Windows {
     }
 }
 
-impl Course {
-    fn begin(place: &Place, lag_most_before: Option<u64>) -> Course {
-        Course {
-            offset_before: place.offset,
-            is_read_throughout: place.is_read,
+impl WindowStats {
+    fn new(progress: &PartitionSample, previous_lag_max: Option<u64>) -> WindowStats {
+        WindowStats {
+            start_offset: progress.offset,
+            is_assigned_throughout: progress.is_assigned,
             // The current lag belongs to the previous window.
-            lag_least: u64::MAX,
-            lag_most: place.lag,
-            lag_most_before,
+            lag_min: u64::MAX,
+            lag_max: progress.lag,
+            previous_lag_max,
         }
     }
 }
 
 impl Group {
-    fn judge(&self, key: &GroupKey, look: &Look) -> Option<Finding> {
+    fn evaluate(&self, key: &GroupKey, sample: &GroupSample) -> Option<Finding> {
         let minutes = GROUP_WINDOW.as_secs() / 60;
-        let assignments = look.epoch.0 - self.epoch_before.0;
-        if assignments > GROUP_ASSIGNMENTS_PER_WINDOW_MAX {
+        let assignments = sample.epoch.0 - self.start_epoch.0;
+        if assignments > GROUP_REBALANCES_PER_WINDOW_MAX {
             let message = format!("the group rebalanced {assignments} times in {minutes} minutes");
             return Some(Finding::new(
                 FindingReason::GroupRestless,
@@ -133,37 +133,41 @@ impl Group {
                 message,
             ));
         }
-        let courses = self.partitions.iter();
-        let courses =
-            courses.filter_map(|(partition, course)| Some((look.places.get(partition)?, course)));
-        let mut worst: Option<(FindingReason, &Place)> = None;
-        for (place, course) in courses {
-            let waits = course.lag_least > 0 && course.is_read_throughout;
-            let reason = match course.lag_most_before {
-                _ if waits && place.offset == course.offset_before => FindingReason::GroupStuck,
-                Some(before) if waits && course.lag_least > before => FindingReason::GroupLagGrows,
+        let partition_stats = self.partitions.iter();
+        let partition_stats = partition_stats
+            .filter_map(|(partition, stats)| Some((sample.partitions.get(partition)?, stats)));
+        let mut worst: Option<(FindingReason, &PartitionSample)> = None;
+        for (progress, stats) in partition_stats {
+            let is_lagging = stats.lag_min > 0 && stats.is_assigned_throughout;
+            let reason = match stats.previous_lag_max {
+                _ if is_lagging && progress.offset == stats.start_offset => {
+                    FindingReason::GroupStuck
+                }
+                Some(before) if is_lagging && stats.lag_min > before => {
+                    FindingReason::GroupLagGrows
+                }
                 _ => continue,
             };
             let is_worse = worst.is_none_or(|(known, other)| {
-                (reason.severity(), place.lag) > (known.severity(), other.lag)
+                (reason.severity(), progress.lag) > (known.severity(), other.lag)
             });
             if is_worse {
-                worst = Some((reason, place));
+                worst = Some((reason, progress));
             }
         }
         let (
             reason,
-            Place {
+            PartitionSample {
                 name, offset, lag, ..
             },
         ) = worst?;
-        let what = match reason {
+        let problem = match reason {
             FindingReason::GroupStuck => {
                 format!("has committed nothing after offset {offset} for {minutes} minutes")
             }
             _ => format!("has been falling behind for {} minutes", 2 * minutes),
         };
-        let message = format!("{what} in {name}, where the lag is {lag} records");
+        let message = format!("{problem} in {name}, where the lag is {lag} records");
         Some(Finding::new(reason, key.as_str(), message))
     }
 }
@@ -179,24 +183,24 @@ mod tests {
 
     /// Samples a group once a minute with the given offsets and lags, and returns the last
     /// findings.
-    fn after(courses: &[(u64, u64)], assignments_a_minute: u64) -> Vec<String> {
+    fn findings_after(partition_stats: &[(u64, u64)], rebalances_per_minute: u64) -> Vec<String> {
         let mut windows = Windows::default();
         let group = GroupKey::new("shop", "billing").unwrap();
         let partition = TopicId(Uuid::nil()).partition(PartitionIdx(3));
         let mut found = Vec::new();
-        for (minute, (offset, lag)) in (1..).zip(courses) {
-            let place = Place {
+        for (minute, (offset, lag)) in (1..).zip(partition_stats) {
+            let progress = PartitionSample {
                 name: "shop/orders/3".to_owned(),
-                is_read: true,
+                is_assigned: true,
                 offset: Offset::new(*offset),
                 lag: *lag,
             };
-            let look = Look {
-                epoch: GroupEpoch(minute * assignments_a_minute),
-                places: BTreeMap::from([(partition, place)]),
+            let sample = GroupSample {
+                epoch: GroupEpoch(minute * rebalances_per_minute),
+                partitions: BTreeMap::from([(partition, progress)]),
             };
-            let looks = BTreeMap::from([(group.clone(), look)]);
-            if let Some(findings) = windows.look(minute * MINUTE_MS, &looks) {
+            let samples = BTreeMap::from([(group.clone(), sample)]);
+            if let Some(findings) = windows.observe(minute * MINUTE_MS, &samples) {
                 let texts = findings
                     .iter()
                     .map(|it| format!("{} {}", it.reason.name(), it.message));
@@ -209,43 +213,43 @@ mod tests {
     #[test]
     fn a_group_first_seen_at_the_end_of_a_window_is_not_stuck() {
         let mut windows = Windows::default();
-        windows.look(MINUTE_MS, &BTreeMap::new());
-        let place = Place {
+        windows.observe(MINUTE_MS, &BTreeMap::new());
+        let progress = PartitionSample {
             name: "shop/orders/0".to_owned(),
-            is_read: true,
+            is_assigned: true,
             offset: Offset::new(7),
             lag: 1,
         };
         let partition = TopicId(Uuid::nil()).partition(PartitionIdx(0));
-        let look = Look {
+        let sample = GroupSample {
             epoch: GroupEpoch(1),
-            places: BTreeMap::from([(partition, place)]),
+            partitions: BTreeMap::from([(partition, progress)]),
         };
-        let looks = BTreeMap::from([(GroupKey::new("shop", "billing").unwrap(), look)]);
-        assert_eq!(windows.look(6 * MINUTE_MS, &looks), Some(Vec::new()));
-        assert_eq!(windows.look(11 * MINUTE_MS, &looks).unwrap().len(), 1);
+        let samples = BTreeMap::from([(GroupKey::new("shop", "billing").unwrap(), sample)]);
+        assert_eq!(windows.observe(6 * MINUTE_MS, &samples), Some(Vec::new()));
+        assert_eq!(windows.observe(11 * MINUTE_MS, &samples).unwrap().len(), 1);
     }
 
     #[test]
-    fn a_group_that_does_not_get_on_is_found() {
+    fn a_group_that_makes_no_progress_is_reported() {
         let minutes = || 0..16_u64;
         let stuck: Vec<_> = minutes().map(|minute| (7, 10 * minute + 1)).collect();
         assert_eq!(
-            after(&stuck, 0),
+            findings_after(&stuck, 0),
             [
                 "GROUP_STUCK has committed nothing after offset 7 for 5 minutes in shop/orders/3, where the lag is 151 records"
             ]
         );
         let slow: Vec<_> = minutes().map(|minute| (minute, 10 * minute + 1)).collect();
         assert!(
-            after(&slow, 0)[0].starts_with("GROUP_LAG_GROWS has been falling behind"),
+            findings_after(&slow, 0)[0].starts_with("GROUP_LAG_GROWS has been falling behind"),
             "{:?}",
-            after(&slow, 0)
+            findings_after(&slow, 0)
         );
-        let well: Vec<_> = minutes().map(|minute| (minute, 100 + minute % 3)).collect();
-        assert_eq!(after(&well, 0), Vec::<String>::new());
-        assert!(after(&well, 10)[0].starts_with("GROUP_RESTLESS"));
+        let healthy: Vec<_> = minutes().map(|minute| (minute, 100 + minute % 3)).collect();
+        assert_eq!(findings_after(&healthy, 0), Vec::<String>::new());
+        assert!(findings_after(&healthy, 10)[0].starts_with("GROUP_RESTLESS"));
         let idle: Vec<_> = minutes().map(|_| (7, 0)).collect();
-        assert_eq!(after(&idle, 0), Vec::<String>::new());
+        assert_eq!(findings_after(&idle, 0), Vec::<String>::new());
     }
 }

@@ -176,7 +176,7 @@ impl ClusterService for Service {
         &self,
         request: Request<v1::MovePartitionRequest>,
     ) -> Result<Response<v1::MovePartitionResponse>, Status> {
-        Ok(Response::new(self.move_one(request).await?))
+        Ok(Response::new(self.start_partition_move(request).await?))
     }
 
     async fn elect_leader(
@@ -212,10 +212,10 @@ fn check_topics(topics: &[String]) -> Result<(), BrokerError> {
 }
 
 fn brokers(broker: &Broker, image: &Image) -> Vec<v1::Broker> {
-    let own = broker.id();
+    let own_id = broker.id();
     let space = broker.disk_space();
     let to_wire = |registered: &headwater_core::metadata::Broker| {
-        let is_own = registered.id == own;
+        let is_self = registered.id == own_id;
         let leaders = image
             .topics()
             .flat_map(|topic| &topic.partitions)
@@ -228,8 +228,8 @@ fn brokers(broker: &Broker, image: &Image) -> Vec<v1::Broker> {
             storage_id: registered.storage.to_string(),
             version: registered.version.clone(),
             leaders: leaders as i32,
-            disk_total_bytes: is_own.then_some(space.total_bytes as i64),
-            disk_free_bytes: is_own.then_some(space.free_bytes as i64),
+            disk_total_bytes: is_self.then_some(space.total_bytes as i64),
+            disk_free_bytes: is_self.then_some(space.free_bytes as i64),
             state: match registered.fenced {
                 true => v1::BrokerState::Fenced.into(),
                 false => v1::BrokerState::Live.into(),

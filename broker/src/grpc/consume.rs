@@ -4,10 +4,10 @@
 //! passes on the member's assignment. Records are read by the response stream ([`responses`]), so
 //! that heartbeats and commits are processed however slowly the client reads.
 
-mod answers;
+mod event;
 mod member;
-mod news;
 mod open;
+mod responses;
 
 use std::sync::Arc;
 
@@ -18,26 +18,26 @@ use headwater_proto::v1::consume_request::Message as ClientMessage;
 use tokio::sync::mpsc;
 use tonic::Status;
 
-use self::answers::Answers;
 use self::member::Member;
-use self::open::Opened;
-use super::limit::Origin;
+use self::open::ConsumeOptions;
+use self::responses::Responses;
 use super::status;
+use super::transport::Origin;
 use crate::auth::Principal;
 use crate::error::BrokerError;
 use crate::facade::Broker;
-use crate::memory::Held;
+use crate::memory::HeldMemory;
 
 /// Maximum number of events queued for the response stream. While the queue is full, the client's
 /// messages are not read.
-const NEWS_MAX: usize = 64;
+const EVENTS_MAX: usize = 64;
 
 /// Serves one stream.
 pub(super) fn run(
     broker: Arc<Broker>,
     principal: Principal,
     origin: Origin,
-    held: Held,
+    held: HeldMemory,
     requests: Receiving<v1::ConsumeRequest>,
 ) -> impl Stream<Item = Result<v1::ConsumeResponse, Status>> + Send {
     futures::stream::once(join(broker, principal, origin, held, requests)).try_flatten()
@@ -48,25 +48,28 @@ async fn join(
     broker: Arc<Broker>,
     principal: Principal,
     origin: Origin,
-    held: Held,
+    held: HeldMemory,
     mut requests: Receiving<v1::ConsumeRequest>,
 ) -> Result<impl Stream<Item = Result<v1::ConsumeResponse, Status>> + Send, Status> {
-    let first = requests.message().await.map_err(status::of_request)?;
+    let first = requests
+        .message()
+        .await
+        .map_err(status::from_decode_error)?;
     let Some(ClientMessage::Open(open)) = first.and_then(|first| first.message) else {
         let message = "it must be the first message of a stream";
         return Err(BrokerError::invalid("open", message).into());
     };
-    let opened = Opened::read(&broker, &principal, origin, held, open)?;
-    let answer = opened.answer();
-    let Opened {
+    let options = ConsumeOptions::parse(&broker, &principal, origin, held, open)?;
+    let response = options.response();
+    let ConsumeOptions {
         group,
         join,
         start,
         positions,
-        reading,
+        cursor_reader,
         credit_bytes,
-    } = opened;
-    let (say, news) = mpsc::channel(NEWS_MAX);
+    } = options;
+    let (events, receiver) = mpsc::channel(EVENTS_MAX);
     let joined = Member::join(
         broker.clone(),
         principal,
@@ -74,9 +77,9 @@ async fn join(
         join,
         start,
         positions,
-        say,
+        events,
     );
     let (member, first) = joined.await?;
     tokio::spawn(member.run(first, requests));
-    Ok(Answers::new(broker, answer, reading, credit_bytes, news).into_stream())
+    Ok(Responses::new(broker, response, cursor_reader, credit_bytes, receiver).into_stream())
 }

@@ -9,14 +9,14 @@ use headwater_proto::v1;
 use headwater_proto::v1::consumer_service_server::ConsumerService;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::fetched::{Named, data, encoding};
-use super::limit::{self, Origin};
+use super::fetched::{PartitionName, partition_data, wants_records};
+use super::transport::{self, Origin};
 use super::{Service, convert, subscribe};
 use crate::auth::{Action, Principal};
 use crate::error::BrokerError;
 use crate::facade::{FetchEntry, FetchRequest};
-use crate::limits::ANSWER_BYTES;
-use crate::memory::Held;
+use crate::limits::RESPONSE_BYTES_DEFAULT;
+use crate::memory::HeldMemory;
 
 #[tonic::async_trait]
 impl ConsumerService for Service {
@@ -25,17 +25,17 @@ impl ConsumerService for Service {
         request: Request<v1::FetchRequest>,
     ) -> Result<Response<v1::FetchResponse>, Status> {
         let principal = self.principal(&request);
-        let deadline = limit::deadline(request.metadata());
-        let reader = Origin::of(&request).cutoff;
+        let deadline = transport::deadline(request.metadata());
+        let reader = Origin::of(&request).close_handle;
         let request = request.into_inner();
         convert::check_count("partitions", request.partitions.len())?;
-        let asked = convert::size("max_wait_ms", request.max_wait_ms, 0)?;
-        let wait = Duration::from_millis(asked as u64);
+        let requested = convert::size("max_wait_ms", request.max_wait_ms, 0)?;
+        let wait = Duration::from_millis(requested as u64);
         let fetch = FetchRequest {
             bytes_min: convert::size("min_bytes", request.min_bytes, 0)?,
-            bytes_max: convert::size("max_bytes", request.max_bytes, ANSWER_BYTES)?,
+            bytes_max: convert::size("max_bytes", request.max_bytes, RESPONSE_BYTES_DEFAULT)?,
             wait: deadline.map_or(wait, |deadline| wait.min(deadline)),
-            records: encoding(request.encoding)?,
+            decode_records: wants_records(request.encoding)?,
             reader,
             entries: request
                 .partitions
@@ -43,19 +43,19 @@ impl ConsumerService for Service {
                 .map(|entry| self.fetch_entry(&principal, entry))
                 .collect(),
         };
-        let names: Vec<Named> = request
+        let names: Vec<PartitionName> = request
             .partitions
             .into_iter()
             .zip(&fetch.entries)
-            .map(|(asked, entry)| match entry {
-                Ok(entry) => Named::from(&entry.partition),
-                Err(_) => Named {
-                    topic: match self.broker.topic_name("topic", &asked.topic) {
+            .map(|(requested, entry)| match entry {
+                Ok(entry) => PartitionName::from(&entry.partition),
+                Err(_) => PartitionName {
+                    topic: match self.broker.topic_name("topic", &requested.topic) {
                         Ok(name) => name.to_string(),
-                        Err(_) => asked.topic,
+                        Err(_) => requested.topic,
                     },
                     topic_id: String::new(),
-                    partition: asked.partition,
+                    partition: requested.partition,
                 },
             })
             .collect();
@@ -67,10 +67,10 @@ impl ConsumerService for Service {
                 if let Err(error) = &fetched.result {
                     self.broker.observe_error(error);
                 }
-                data(name, fetched)
+                partition_data(name, fetched)
             })
             .collect();
-        let held = Held::default();
+        let held = HeldMemory::default();
         held.hold(memory);
         let mut response = Response::new(v1::FetchResponse { partitions });
         response.extensions_mut().insert(held);
@@ -85,9 +85,9 @@ impl ConsumerService for Service {
         request: Request<v1::SubscribeRequest>,
     ) -> Result<Response<Self::SubscribeStream>, Status> {
         let principal = self.principal(&request);
-        let reader = Origin::of(&request).cutoff;
+        let reader = Origin::of(&request).close_handle;
         let request = request.into_inner();
-        let held = Held::default();
+        let held = HeldMemory::default();
         let broker = self.broker.clone();
         let stream = subscribe::start(broker, principal, reader, held.clone(), request).await?;
         let mut response: Response<Self::SubscribeStream> = Response::new(Box::pin(stream));
@@ -117,9 +117,9 @@ impl Service {
         let v1::FetchPartition {
             topic, partition, ..
         } = entry;
-        let partition = self
-            .broker
-            .way(principal, Action::Consume, topic, *partition)?;
+        let partition =
+            self.broker
+                .authorized_route(principal, Action::Consume, topic, *partition)?;
         partition.check_topic(&entry.topic_id)?;
         Ok(FetchEntry {
             position: convert::position(entry.position)?,

@@ -133,7 +133,7 @@ fn record(index: usize, wire: v1::Record) -> Result<(Record, bool), BrokerError>
             message,
         ));
     }
-    let has_time = wire.timestamp_ms.is_some();
+    let has_timestamp = wire.timestamp_ms.is_some();
     let timestamp_ms = wire.timestamp_ms.unwrap_or_default();
     if timestamp_ms < 0 {
         let message = format!("{timestamp_ms} is before 1970");
@@ -142,7 +142,7 @@ fn record(index: usize, wire: v1::Record) -> Result<(Record, bool), BrokerError>
             message,
         ));
     }
-    Ok((stored_record(wire).record, has_time))
+    Ok((stored_record(wire).record, has_timestamp))
 }
 
 pub(super) fn record_to_wire(stored: StoredRecord, partition: u32) -> v1::Record {
@@ -175,7 +175,7 @@ pub(super) fn records_request(request: v1::ProduceRequest) -> Result<RecordsRequ
             (producer.is_some(), "producer"),
             (request.expected_offset.is_some(), "expected_offset"),
         ];
-        if let Some((_, field)) = needs_partition.into_iter().find(|(given, _)| *given) {
+        if let Some((_, field)) = needs_partition.into_iter().find(|(is_set, _)| *is_set) {
             let message = format!("required with `{field}`");
             return Err(BrokerError::invalid("partition", message));
         }
@@ -192,7 +192,7 @@ pub(super) fn records_request(request: v1::ProduceRequest) -> Result<RecordsRequ
 }
 
 /// Validates a unary produce request with a batch, rejecting fields that do not apply to one.
-pub(super) fn only_batch(request: &v1::ProduceRequest) -> Result<(), BrokerError> {
+pub(super) fn check_batch_request(request: &v1::ProduceRequest) -> Result<(), BrokerError> {
     let conflicts = [
         (
             !request.records.is_empty(),
@@ -220,7 +220,7 @@ pub(super) fn only_batch(request: &v1::ProduceRequest) -> Result<(), BrokerError
             "a batch carries its own",
         ),
     ];
-    match conflicts.into_iter().find(|(wrong, ..)| *wrong) {
+    match conflicts.into_iter().find(|(is_violated, ..)| *is_violated) {
         Some((_, field, message)) => Err(BrokerError::invalid(field, message)),
         None => Ok(()),
     }

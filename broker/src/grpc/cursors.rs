@@ -16,9 +16,9 @@ use super::fetched;
 use crate::auth::Principal;
 use crate::error::BrokerError;
 use crate::facade::{Broker, FetchEntry, FetchRequest, FetchedPartition, Payload, Route};
-use crate::limits::{LEADER_LOOK_INTERVAL, LEADER_WAIT};
-use crate::memory::Held;
-use crate::net::Cutoff;
+use crate::limits::{LEADER_POLL_INTERVAL, LEADER_WAIT};
+use crate::memory::HeldMemory;
+use crate::net::CloseHandle;
 use crate::partition::read::{Bounds, Position};
 use crate::partition::wait::Waiter;
 
@@ -32,9 +32,9 @@ pub(super) struct Cursor {
     bounds: Option<Bounds>,
     /// While set, the cursor is idle. The task wakes the waiter when a remote or leaderless
     /// partition should be read again.
-    rests: Option<AbortOnDropHandle<()>>,
+    wake_task: Option<AbortOnDropHandle<()>>,
     /// The time since which the leader has been unknown.
-    lost_since: Option<Instant>,
+    leader_lost_since: Option<Instant>,
 }
 
 impl Cursor {
@@ -44,8 +44,8 @@ impl Cursor {
             next_offset,
             until,
             bounds: None,
-            rests: None,
-            lost_since: None,
+            wake_task: None,
+            leader_lost_since: None,
         }
     }
 
@@ -54,24 +54,24 @@ impl Cursor {
     }
 
     /// Reports the cursor's position, without records.
-    pub(super) fn place(&self) -> v1::PartitionData {
+    pub(super) fn position_report(&self) -> v1::PartitionData {
         let fetched = FetchedPartition {
             bounds: self.partition.bounds().or(self.bounds),
             next_offset: self.next_offset,
             result: Ok(Payload::Batches(Bytes::new())),
         };
-        fetched::data((&self.partition).into(), fetched)
+        fetched::partition_data((&self.partition).into(), fetched)
     }
 
     /// Whether there is something to read. Also true on an error, so that the read reports it.
-    fn is_behind(&self) -> bool {
+    fn may_have_data(&self) -> bool {
         match &self.partition {
-            _ if self.rests.is_some() => false,
-            Route::Here(partition) => {
+            _ if self.wake_task.is_some() => false,
+            Route::Local(partition) => {
                 let bounds = partition.bounds();
                 bounds.map_or(true, |bounds| self.next_offset < bounds.high_watermark)
             }
-            Route::At(_) => true,
+            Route::Remote(_) => true,
         }
     }
 }
@@ -99,8 +99,8 @@ impl Cursors {
     }
 
     pub(super) fn remove(&mut self, key: PartitionKey) -> Option<Cursor> {
-        let is_it = |(_, cursor): &(&usize, &Cursor)| cursor.partition.key() == key;
-        let number = *self.cursors.iter().find(is_it)?.0;
+        let is_target = |(_, cursor): &(&usize, &Cursor)| cursor.partition.key() == key;
+        let number = *self.cursors.iter().find(is_target)?.0;
         self.cursors.remove(&number)
     }
 
@@ -110,10 +110,10 @@ impl Cursors {
     }
 
     /// Waits for data in a partition that had none.
-    pub(super) async fn news(&mut self) {
-        for number in self.waiter.news().await {
+    pub(super) async fn wait_for_data(&mut self) {
+        for number in self.waiter.updated().await {
             if let Some(cursor) = self.cursors.get_mut(&number) {
-                cursor.rests = None;
+                cursor.wake_task = None;
             }
             self.ready.push_back(number);
         }
@@ -121,18 +121,18 @@ impl Cursors {
 
     /// Returns the next cursor that has data, round-robin. A cursor without data is registered with
     /// the waiter, unless it has reached its end.
-    pub(super) fn next_behind(&mut self) -> Option<usize> {
+    pub(super) fn next_ready(&mut self) -> Option<usize> {
         while let Some(number) = self.ready.pop_front() {
             let cursor = self.cursors.get(&number);
             let Some(cursor) = cursor.filter(|cursor| !cursor.is_at_end()) else {
                 continue;
             };
-            if !cursor.is_behind() {
-                if let Route::Here(partition) = &cursor.partition {
-                    partition.handle.shown.watch(&self.waiter, number);
+            if !cursor.may_have_data() {
+                if let Route::Local(partition) = &cursor.partition {
+                    partition.handle.publisher.watch(&self.waiter, number);
                 }
                 // Check again: data that arrived before the registration wakes no waiter.
-                if !cursor.is_behind() {
+                if !cursor.may_have_data() {
                     continue;
                 }
             }
@@ -144,17 +144,17 @@ impl Cursors {
 }
 
 /// The read settings of a stream.
-pub(super) struct Reading {
+pub(super) struct CursorReader {
     pub(super) principal: Principal,
     /// Whether to return plain records instead of batches.
-    pub(super) records: bool,
+    pub(super) decode_records: bool,
     pub(super) bytes_max: usize,
-    pub(super) reader: Cutoff,
+    pub(super) close_handle: CloseHandle,
     /// Memory held by in-flight messages.
-    pub(super) held: Held,
+    pub(super) held: HeldMemory,
 }
 
-impl Reading {
+impl CursorReader {
     /// Reads the available records at a cursor's position. Returns `None` if there are none, or
     /// while the leader is being looked up.
     pub(super) async fn read(
@@ -176,8 +176,8 @@ impl Reading {
             bytes_min: 0,
             bytes_max: self.bytes_max,
             wait: Duration::ZERO,
-            records: self.records,
-            reader: self.reader.clone(),
+            decode_records: self.decode_records,
+            reader: self.close_handle.clone(),
         };
         let (mut fetched, memory) = broker.fetch(fetch).await;
         let mut fetched = fetched.pop().expect("one result per entry");
@@ -185,12 +185,12 @@ impl Reading {
         match fetched.result {
             Err(error) => {
                 let error = match &cursor.partition {
-                    Route::Here(partition) => broker.explain(partition, error),
-                    Route::At(_) => error,
+                    Route::Local(partition) => broker.refine_offline_error(partition, error),
+                    Route::Remote(_) => error,
                 };
                 if self.waits_for_leader(broker, cursor, &error) {
-                    cursor.rests = Some(AbortOnDropHandle::new(tokio::spawn(async move {
-                        sleep(LEADER_LOOK_INTERVAL).await;
+                    cursor.wake_task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
+                        sleep(LEADER_POLL_INTERVAL).await;
                         waiter.wake(number);
                     })));
                     return None;
@@ -198,11 +198,11 @@ impl Reading {
                 fetched.result = Err(error);
             }
             Ok(payload) => {
-                cursor.lost_since = None;
-                let is_elsewhere = matches!(cursor.partition, Route::At(_));
-                if is_elsewhere && fetched.next_offset == cursor.next_offset {
-                    let waits = tokio::spawn(wait(broker.clone(), entry, waiter, number));
-                    cursor.rests = Some(AbortOnDropHandle::new(waits));
+                cursor.leader_lost_since = None;
+                let is_remote = matches!(cursor.partition, Route::Remote(_));
+                if is_remote && fetched.next_offset == cursor.next_offset {
+                    let task = tokio::spawn(wait(broker.clone(), entry, waiter, number));
+                    cursor.wake_task = Some(AbortOnDropHandle::new(task));
                     return None;
                 }
                 fetched.result = Ok(payload);
@@ -215,15 +215,19 @@ impl Reading {
     /// Whether to retry because leadership has moved or is about to; also updates the cursor's
     /// route. A direct client gets the error instead.
     fn waits_for_leader(&self, broker: &Broker, cursor: &mut Cursor, error: &BrokerError) -> bool {
-        let is_led_elsewhere =
+        let is_leader_change =
             matches!(error.reason(), Reason::NotLeader | Reason::PartitionOffline);
-        if !is_led_elsewhere || self.principal.is_direct() || !broker.can_forward() {
+        if !is_leader_change || self.principal.is_direct() || !broker.can_forward() {
             return false;
         }
-        if let Some(way) = broker.way_by_key(&self.principal, cursor.partition.key()) {
-            cursor.partition = way;
+        if let Some(route) = broker.route_by_key(&self.principal, cursor.partition.key()) {
+            cursor.partition = route;
         }
-        cursor.lost_since.get_or_insert_with(Instant::now).elapsed() < LEADER_WAIT
+        cursor
+            .leader_lost_since
+            .get_or_insert_with(Instant::now)
+            .elapsed()
+            < LEADER_WAIT
     }
 }
 
@@ -235,8 +239,8 @@ async fn wait(broker: Arc<Broker>, entry: FetchEntry, waiter: Arc<Waiter>, numbe
         bytes_min: 1,
         bytes_max: 1,
         wait: broker.limits().fetch_wait_max,
-        records: false,
-        reader: Cutoff::default(),
+        decode_records: false,
+        reader: CloseHandle::default(),
     };
     drop(broker.fetch(wait).await);
     waiter.wake(number);

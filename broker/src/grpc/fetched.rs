@@ -7,28 +7,28 @@ use crate::error::BrokerError;
 use crate::facade::{FetchedPartition, Payload, Route};
 
 /// Whether the encoding requests plain records.
-pub(super) fn encoding(encoding: i32) -> Result<bool, BrokerError> {
-    match v1::Encoding::try_from(encoding) {
+pub(super) fn wants_records(wants_records: i32) -> Result<bool, BrokerError> {
+    match v1::Encoding::try_from(wants_records) {
         Ok(v1::Encoding::Unspecified | v1::Encoding::Records) => Ok(true),
         Ok(v1::Encoding::Batches) => Ok(false),
         Err(_) => Err(BrokerError::invalid(
             "encoding",
-            format!("{encoding} is not in the range 0 to 2"),
+            format!("{wants_records} is not in the range 0 to 2"),
         )),
     }
 }
 
 /// Identifies a partition in a response.
-pub(super) struct Named {
+pub(super) struct PartitionName {
     pub(super) topic: String,
     /// Empty if unknown.
     pub(super) topic_id: String,
     pub(super) partition: i32,
 }
 
-impl From<&Route> for Named {
-    fn from(partition: &Route) -> Named {
-        Named {
+impl From<&Route> for PartitionName {
+    fn from(partition: &Route) -> PartitionName {
+        PartitionName {
             topic: partition.topic().to_string(),
             topic_id: partition.key().topic.to_string(),
             partition: partition.key().index as i32,
@@ -37,7 +37,7 @@ impl From<&Route> for Named {
 }
 
 /// Converts one partition's fetch result.
-pub(super) fn data(name: Named, fetched: FetchedPartition) -> v1::PartitionData {
+pub(super) fn partition_data(name: PartitionName, fetched: FetchedPartition) -> v1::PartitionData {
     let mut data = v1::PartitionData {
         topic: name.topic,
         topic_id: name.topic_id,

@@ -10,7 +10,7 @@ use tonic::{Request, Response, Status};
 use super::{Service, convert, offsets, status};
 use crate::auth::Action;
 use crate::error::BrokerError;
-use crate::facade::{GroupView, PartitionView, Reset, ResetTo};
+use crate::facade::{GroupView, OffsetReset, PartitionView, ResetTo};
 use crate::limits::LIST_PAGE_SIZE_MAX;
 
 #[tonic::async_trait]
@@ -95,14 +95,14 @@ impl GroupService for Service {
         let principal = self.principal(&request);
         let request = request.into_inner();
         let key = self.broker.group_key(&request.namespace, &request.group)?;
-        let asked = &request.partitions;
-        let partitions = match asked.is_empty() {
+        let requested = &request.partitions;
+        let partitions = match requested.is_empty() {
             true => None,
             false => Some(offsets::partitions(
                 &self.broker,
                 &principal,
                 Action::Describe,
-                asked,
+                requested,
             )?),
         };
         let offsets = self.broker.group_offsets(&principal, &key, partitions);
@@ -142,8 +142,8 @@ impl GroupService for Service {
         let request = request.into_inner();
         convert::check_count("partitions", request.partitions.len())?;
         let key = self.broker.group_key(&request.namespace, &request.group)?;
-        let (broker, asked) = (&self.broker, &request.partitions);
-        let partitions = offsets::partitions(broker, &principal, Action::Consume, asked)?;
+        let (broker, requested) = (&self.broker, &request.partitions);
+        let partitions = offsets::partitions(broker, &principal, Action::Consume, requested)?;
         let results = broker
             .delete_group_offsets(&principal, &key, partitions.clone())
             .await?;
@@ -153,7 +153,9 @@ impl GroupService for Service {
             .map(|(partition, result)| v1::CommittedOffset {
                 topic: broker.topic_of(partition).unwrap_or_default(),
                 partition: partition.index as i32,
-                error: result.err().map(|refusal| status::entry(&refusal.into())),
+                error: result
+                    .err()
+                    .map(|rejection| status::entry(&rejection.into())),
             });
         let offsets = deleted.collect();
         Ok(Response::new(v1::DeleteOffsetsResponse { offsets }))
@@ -173,19 +175,19 @@ impl GroupService for Service {
             }
             None => return Err(BrokerError::invalid("to", "give either position or shift").into()),
         };
-        let (broker, asked) = (&self.broker, &request.partitions);
-        let partitions = match asked.is_empty() {
+        let (broker, requested) = (&self.broker, &request.partitions);
+        let partitions = match requested.is_empty() {
             true => None,
             false => Some(offsets::partitions(
                 broker,
                 &principal,
                 Action::Consume,
-                asked,
+                requested,
             )?),
         };
-        let only_look = request.validate_only;
+        let dry_run = request.validate_only;
         let resets = broker
-            .reset_offsets(&principal, &key, partitions, to, only_look)
+            .reset_offsets(&principal, &key, partitions, to, dry_run)
             .await?;
         let mut offsets: Vec<_> = resets.into_iter().map(reset_to_wire).collect();
         offsets.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
@@ -288,7 +290,7 @@ fn partition_to_wire(view: PartitionView) -> v1::GroupPartition {
     partition
 }
 
-fn reset_to_wire(reset: Reset) -> v1::ResetOffset {
+fn reset_to_wire(reset: OffsetReset) -> v1::ResetOffset {
     let to = reset.to.as_ref();
     v1::ResetOffset {
         topic: reset.partition.topic().to_string(),

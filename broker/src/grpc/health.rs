@@ -31,12 +31,12 @@ impl Service {
         principal: &Principal,
         timeout: Duration,
     ) -> Result<v1::GetHealthResponse, BrokerError> {
-        let own = self.broker.health(principal)?;
-        let own = response(own.into_iter().map(to_wire).collect(), Vec::new());
+        let local = self.broker.health(principal)?;
+        let local = response(local.into_iter().map(to_wire).collect(), Vec::new());
         let others = self.broker.remote().other_brokers();
         // The operator queries each broker itself.
         if principal.is_direct() || *principal == Principal::operator() || others.is_empty() {
-            return Ok(own);
+            return Ok(local);
         }
         let call = |channel, request| async move {
             let client = ClusterServiceClient::new(channel);
@@ -50,7 +50,7 @@ impl Service {
             .fan_out(others, timeout, request, call)
             .await;
         let id = self.broker.id();
-        responses.answered.insert(0, (id, own));
+        responses.succeeded.insert(0, (id, local));
         let image = self.broker.image();
         let name = |id| image.broker(id).map(|broker| broker.node_name.clone());
         Ok(merge(responses, |id| name(id).unwrap_or_default()))
@@ -63,42 +63,49 @@ fn merge(
     node_name: impl Fn(BrokerId) -> String,
 ) -> v1::GetHealthResponse {
     let Responses {
-        answered,
-        unanswered,
+        succeeded: answered,
+        failed: unanswered,
     } = responses;
-    let is = |finding: &v1::Finding, reason: Reason| finding.reason == reason.name();
+    let has_reason = |finding: &v1::Finding, reason: Reason| finding.reason == reason.name();
     let in_quorum = |health: &v1::GetHealthResponse| {
-        !health.findings.iter().any(|it| is(it, Reason::QuorumLost))
+        !health
+            .findings
+            .iter()
+            .any(|it| has_reason(it, Reason::QuorumLost))
     };
-    let own = answered[0].0;
-    let current = answered.iter().find(|(_, health)| in_quorum(health));
-    let current = current.map(|(id, _)| *id);
+    let own_id = answered[0].0;
+    let in_quorum_id = answered.iter().find(|(_, health)| in_quorum(health));
+    let in_quorum_id = in_quorum_id.map(|(id, _)| *id);
     let mut findings: Vec<v1::Finding> = Vec::new();
     let mut positions = HashMap::new();
     for (id, health) in answered {
-        if let Some(current) = current.filter(|_| !in_quorum(&health)) {
+        if let Some(in_quorum_id) = in_quorum_id.filter(|_| !in_quorum(&health)) {
             let message = format!(
-                "broker {id} has lost contact with the metadata quorum, which broker {current} still reaches"
+                "broker {id} has lost contact with the metadata quorum, which broker {in_quorum_id} still reaches"
             );
             let isolated = Finding::new(Reason::BrokerIsolated, node_name(id), message);
             findings.push(to_wire(isolated));
         }
         for finding in health.findings {
-            if !FROM_METADATA.iter().any(|reason| is(&finding, *reason)) {
+            if !FROM_METADATA
+                .iter()
+                .any(|reason| has_reason(&finding, *reason))
+            {
                 let position = *positions.entry(finding).or_insert_with_key(|finding| {
                     findings.push(finding.clone());
                     findings.len() - 1
                 });
                 findings[position].brokers.push(id.0 as i32);
-            } else if id == current.unwrap_or(own) {
+            } else if id == in_quorum_id.unwrap_or(own_id) {
                 findings.push(finding);
             }
         }
     }
     for v1::UnansweredBroker { broker_id, error } in &unanswered {
         let name = node_name(BrokerId(*broker_id as u32));
-        let message = format!("broker {broker_id} did not respond to broker {own}: {error}");
-        let is_fenced = |it: &v1::Finding| is(it, Reason::BrokerFenced) && it.subject == name;
+        let message = format!("broker {broker_id} did not respond to broker {own_id}: {error}");
+        let is_fenced =
+            |it: &v1::Finding| has_reason(it, Reason::BrokerFenced) && it.subject == name;
         if !findings.iter().any(is_fenced) {
             let unreachable = Finding::new(Reason::BrokerUnreachable, name, message);
             findings.push(to_wire(unreachable));
@@ -142,31 +149,32 @@ mod tests {
     use super::*;
 
     /// Each finding as `REASON subject [brokers]`.
-    fn merged(answered: &[(u32, &[(Reason, &str)])], silent: &[i32]) -> Vec<String> {
+    fn merged(succeeded: &[(u32, &[(Reason, &str)])], unresponsive: &[i32]) -> Vec<String> {
         let health = |(id, findings): &(u32, &[(Reason, &str)])| {
             let finding = |(reason, subject): &(Reason, &str)| Finding::new(*reason, *subject, "");
             let findings = findings.iter().map(finding).map(to_wire).collect();
             (BrokerId(*id), response(findings, Vec::new()))
         };
-        let silent = silent.iter().map(|id| v1::UnansweredBroker {
+        let unresponsive = unresponsive.iter().map(|id| v1::UnansweredBroker {
             broker_id: *id,
             error: String::new(),
         });
         let responses = Responses {
-            answered: answered.iter().map(health).collect(),
-            unanswered: silent.collect(),
+            succeeded: succeeded.iter().map(health).collect(),
+            failed: unresponsive.collect(),
         };
         let findings = merge(responses, |id| format!("n{id}")).findings;
-        let show = |it: &v1::Finding| format!("{} {} {:?}", it.reason, it.subject, it.brokers);
-        findings.iter().map(show).collect()
+        let format_finding =
+            |it: &v1::Finding| format!("{} {} {:?}", it.reason, it.subject, it.brokers);
+        findings.iter().map(format_finding).collect()
     }
 
     #[test]
     fn identical_findings_appear_once_with_their_brokers() {
-        let (held, behind) = ((Reason::TierHeld, "s3"), (Reason::ReplicasBehind, "t"));
+        let (held, lagging) = ((Reason::TierHeld, "s3"), (Reason::ReplicasBehind, "t"));
         let full = (Reason::StorageFull, "/data");
         assert_eq!(
-            merged(&[(2, &[held, behind]), (1, &[held, full, behind])], &[]),
+            merged(&[(2, &[held, lagging]), (1, &[held, full, lagging])], &[]),
             [
                 "STORAGE_FULL /data [1]",
                 "TIER_HELD s3 [1, 2]",
@@ -189,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn a_silent_broker_has_exactly_one_finding() {
+    fn an_unresponsive_broker_has_exactly_one_finding() {
         assert_eq!(
             merged(&[(1, &[(Reason::BrokerFenced, "n2")])], &[2, 3]),
             ["BROKER_FENCED n2 []", "BROKER_UNREACHABLE n3 []"]

@@ -28,18 +28,19 @@ use tower::{Service as _, service_fn};
 use uuid::Uuid;
 
 use super::Service;
-use super::direct::Direct;
-use super::status::refused;
+use super::status::rejected;
+use super::zero_copy_routes::ZeroCopyRoutes;
 use crate::auth::Principal;
 use crate::config::{KEYS, Key, Layers, Machine, RawConfig, Settings};
 use crate::facade::Broker;
 use crate::findings::Findings;
+use crate::lifecycle::{Admission, BrokerStatus, LifecycleHandle, Phase};
 use crate::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX, INTERNAL_REQUEST_BYTES_MAX,
     INTERNAL_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
 };
 use crate::metadata::MetadataHandle;
-use crate::net::{Incoming, Places};
+use crate::net::{ConnectionLimit, Incoming};
 use crate::peer::finding_service::FindingServer;
 use crate::peer::forward::ForwardServer;
 use crate::peer::origin::Origin;
@@ -48,19 +49,18 @@ use crate::peer::quorum_service::Quorum;
 use crate::peer::replica_service::ReplicaServer;
 use crate::peer::replication::Leaders;
 use crate::peer::{Peers, Traffic};
-use crate::rpc::Uncopied;
+use crate::rpc::ZeroCopyService;
 use crate::secret::Secret;
-use crate::standing::{Admission, Member, Standing, Station};
 
 /// The dependencies of the internal services. Each becomes available during startup.
-pub(crate) struct Answering {
+pub(crate) struct InternalDeps {
     pub(crate) peers: Arc<Peers>,
     /// Needed by the quorum service.
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
     /// Needed by the public services.
     pub(crate) serving: watch::Receiver<Option<Serving>>,
     /// Becomes `true` when the broker stops serving clients.
-    pub(crate) unserved: watch::Receiver<bool>,
+    pub(crate) stopped_serving: watch::Receiver<bool>,
 }
 
 /// The parts of a serving broker that other brokers call.
@@ -76,25 +76,25 @@ pub(crate) async fn serve(
     listener: TcpListener,
     settings: Arc<Settings>,
     secret: Arc<Secret>,
-    member: Member,
-    answering: Answering,
+    lifecycle: LifecycleHandle,
+    deps: InternalDeps,
     stopped: impl Future<Output = ()>,
 ) {
-    let Answering {
+    let InternalDeps {
         peers,
         metadata,
         serving,
-        unserved,
-    } = answering;
-    let places = Places::new(
+        stopped_serving,
+    } = deps;
+    let limiter = ConnectionLimit::new(
         INTERNAL_CONNECTIONS_MAX,
         Default::default(),
         Default::default(),
     );
-    let growing = grow_with_cluster(places.clone(), metadata.clone());
+    let growing = grow_with_cluster(limiter.clone(), metadata.clone());
     let _growing = AbortOnDropHandle::new(tokio::spawn(growing));
-    let incoming = Incoming::new(listener, places);
-    let ending = unserved.clone();
+    let incoming = Incoming::new(listener, limiter);
+    let quorum_stopped = stopped_serving.clone();
     let services: OnceLock<Routes> = OnceLock::new();
     let services = Arc::new(services);
     let public = service_fn(move |request: http::Request<_>| {
@@ -103,7 +103,8 @@ pub(crate) async fn serve(
         let checked = origin.map_or(Ok(()), |(origin, Serving { broker, .. })| {
             origin.check(broker.cluster_id(), &broker.image())
         });
-        let make = |serving| services.get_or_init(|| services_of(serving, unserved.clone()));
+        let make =
+            |serving| services.get_or_init(|| serving_routes(serving, stopped_serving.clone()));
         let services = serving.map(|serving| make(serving).clone());
         async move {
             match checked.and_then(|()| services.ok_or_else(not_serving)) {
@@ -116,17 +117,22 @@ pub(crate) async fn serve(
         settings: settings.clone(),
         metadata: metadata.clone(),
     });
-    let own = BrokerServiceServer::new(Internal { settings, member })
-        .max_decoding_message_size(INTERNAL_REQUEST_BYTES_MAX);
+    let broker_service = BrokerServiceServer::new(InternalService {
+        settings,
+        lifecycle,
+    })
+    .max_decoding_message_size(INTERNAL_REQUEST_BYTES_MAX);
     let quorum = Quorum {
         metadata,
         peers,
-        unserved: ending,
+        stopped_serving: quorum_stopped,
         warned_at: Default::default(),
     };
     let quorum =
         QuorumServiceServer::new(quorum).max_decoding_message_size(QUORUM_REQUEST_BYTES_MAX);
-    let routes = Routes::new(own).add_service(quorum).add_service(peer);
+    let routes = Routes::new(broker_service)
+        .add_service(quorum)
+        .add_service(peer);
     let routes = routes.into_axum_router().fallback_service(public);
     let authenticate = InterceptorLayer::new(move |mut request: Request<()>| {
         let principal = authenticate(&secret, request.metadata())?;
@@ -151,7 +157,10 @@ pub(crate) async fn serve(
 
 /// Raises the connection limit as brokers join. Allows twice each broker's connections, because a
 /// broken connection counts until its keepalive fails.
-async fn grow_with_cluster(places: Places, mut metadata: watch::Receiver<Option<MetadataHandle>>) {
+async fn grow_with_cluster(
+    limiter: ConnectionLimit,
+    mut metadata: watch::Receiver<Option<MetadataHandle>>,
+) {
     let opened = metadata.wait_for(Option::is_some).await.ok();
     let Some(metadata) = opened.and_then(|metadata| metadata.clone()) else {
         return;
@@ -159,7 +168,7 @@ async fn grow_with_cluster(places: Places, mut metadata: watch::Receiver<Option<
     let (mut topology, mut admitted) = (metadata.watch_topology(), 0);
     loop {
         let brokers = metadata.image().brokers().count().max(admitted);
-        places.add((brokers - admitted) * 2 * Traffic::KINDS);
+        limiter.add((brokers - admitted) * 2 * Traffic::KINDS);
         admitted = brokers;
         if topology.changed().await.is_err() {
             return;
@@ -168,7 +177,7 @@ async fn grow_with_cluster(places: Places, mut metadata: watch::Receiver<Option<
 }
 
 /// Builds the services that are available once the broker serves.
-fn services_of(serving: Serving, unserved: watch::Receiver<bool>) -> Routes {
+fn serving_routes(serving: Serving, stopped_serving: watch::Receiver<bool>) -> Routes {
     let Serving {
         broker,
         leaders,
@@ -176,12 +185,12 @@ fn services_of(serving: Serving, unserved: watch::Receiver<bool>) -> Routes {
     } = serving;
     let forwarded = ForwardServer {
         broker: broker.clone(),
-        unserved,
+        stop_serving: stopped_serving,
     };
     let findings = FindingServer(findings);
     let replicas = ReplicaServer(broker.clone());
     let service = Service { broker };
-    let reads = Direct {
+    let reads = ZeroCopyRoutes {
         service: service.clone(),
         generated: ConsumerServiceServer::new(service.clone()),
     };
@@ -191,8 +200,8 @@ fn services_of(serving: Serving, unserved: watch::Receiver<bool>) -> Routes {
         .add_service(FindingServiceServer::new(findings))
         .add_service(ReplicaServiceServer::new(replicas))
         .add_service(MemberServiceServer::new(service.clone()))
-        .add_service(Uncopied(forwarded))
-        .add_service(Uncopied(leaders))
+        .add_service(ZeroCopyService(forwarded))
+        .add_service(ZeroCopyService(leaders))
         .add_service(ClusterServiceServer::new(service))
 }
 
@@ -201,59 +210,59 @@ fn authenticate(
     metadata: &tonic::metadata::MetadataMap,
 ) -> Result<Principal, Status> {
     let text = |name| metadata.get(name).and_then(|value| value.to_str().ok());
-    let shown = text("authorization").and_then(|value| value.strip_prefix("Bearer "));
-    if !shown.is_some_and(|shown| secret.is(shown)) {
+    let token = text("authorization").and_then(|value| value.strip_prefix("Bearer "));
+    if !token.is_some_and(|token| secret.matches(token)) {
         let message =
             "the internal listener needs the cluster's secret, as `authorization: Bearer`";
-        return Err(refused(Reason::SecretWrong, message));
+        return Err(rejected(Reason::SecretWrong, message));
     }
     match text("headwater-role") {
         Some("operator") => Ok(Principal::operator()),
         Some("broker") => Ok(Principal::broker()),
         _ => {
             let message = "the internal listener needs `headwater-role`, operator or broker";
-            Err(refused(Reason::RoleUnknown, message))
+            Err(rejected(Reason::RoleUnknown, message))
         }
     }
 }
 
 fn not_serving() -> Status {
     let message = "this broker is still starting; GetBroker reports its state";
-    refused(Reason::NotServing, message)
+    rejected(Reason::NotServing, message)
 }
 
 /// `BrokerService`.
-struct Internal {
+struct InternalService {
     settings: Arc<Settings>,
-    member: Member,
+    lifecycle: LifecycleHandle,
 }
 
 #[tonic::async_trait]
-impl BrokerService for Internal {
+impl BrokerService for InternalService {
     async fn get_broker(
         &self,
         _: Request<v1::GetBrokerRequest>,
     ) -> Result<Response<v1::GetBrokerResponse>, Status> {
-        let Standing {
-            station,
+        let BrokerStatus {
+            phase: current_phase,
             cluster,
             broker,
-        } = *self.member.standing.borrow();
-        let state = match station {
-            Station::Unformed => v1::BrokerState::Unformed,
-            Station::Opening => v1::BrokerState::Opening,
-            Station::Serving => v1::BrokerState::Serving,
-            Station::Draining => v1::BrokerState::Draining,
+        } = *self.lifecycle.status.borrow();
+        let state = match current_phase {
+            Phase::Unformed => v1::BrokerState::Unformed,
+            Phase::Opening => v1::BrokerState::Opening,
+            Phase::Serving => v1::BrokerState::Serving,
+            Phase::Draining => v1::BrokerState::Draining,
         };
         Ok(Response::new(v1::GetBrokerResponse {
             state: state.into(),
             node_name: self.settings.node_name.clone(),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             feature_level_max: FEATURE_LEVEL as i32,
-            storage_id: self.member.storage.to_string(),
+            storage_id: self.lifecycle.storage.to_string(),
             cluster_id: cluster.map(|id| id.to_string()).unwrap_or_default(),
             broker_id: broker.map(|id| id.0 as i32),
-            disk_empty: self.member.disk_empty && cluster.is_none(),
+            disk_empty: self.lifecycle.disk_empty && cluster.is_none(),
         }))
     }
 
@@ -264,8 +273,8 @@ impl BrokerService for Internal {
         let request = request.into_inner();
         self.admit(&request.cluster_id, &request.storage_id, Admission::Form)
             .await?;
-        let mut standing = self.member.standing.clone();
-        let registered = standing.wait_for(|now| now.broker.is_some());
+        let mut status_watch = self.lifecycle.status.clone();
+        let registered = status_watch.wait_for(|status| status.broker.is_some());
         let registered = registered.await.map_err(|_| not_serving())?.broker;
         let broker_id = registered.ok_or_else(not_serving)?.0 as i32;
         Ok(Response::new(v1::FormClusterResponse { broker_id }))
@@ -277,7 +286,7 @@ impl BrokerService for Internal {
     ) -> Result<Response<v1::JoinClusterResponse>, Status> {
         let request = request.into_inner();
         if request.members.is_empty() {
-            return Err(refused(
+            return Err(rejected(
                 Reason::InvalidField,
                 "members: give at least one address",
             ));
@@ -300,7 +309,7 @@ impl BrokerService for Internal {
     }
 }
 
-impl Internal {
+impl InternalService {
     /// Tells startup to form or join a cluster, and waits until the data directory belongs to it.
     async fn admit(
         &self,
@@ -311,31 +320,32 @@ impl Internal {
         let uuid = |field: &str, text: &str| {
             Uuid::parse_str(text).map_err(|_| {
                 let message = format!("{field}: `{text}` is not a UUID");
-                refused(Reason::InvalidField, message)
+                rejected(Reason::InvalidField, message)
             })
         };
         let cluster = ClusterId(uuid("cluster_id", cluster_id)?);
-        let (storage, own) = (uuid("storage_id", storage_id)?, self.member.storage);
-        if storage != own.0 {
-            let message = format!("storage_id: this data directory is {own}, not {storage}");
-            return Err(refused(Reason::WrongStorage, message));
+        let (storage, own_storage) = (uuid("storage_id", storage_id)?, self.lifecycle.storage);
+        if storage != own_storage.0 {
+            let message =
+                format!("storage_id: this data directory is {own_storage}, not {storage}");
+            return Err(rejected(Reason::WrongStorage, message));
         }
-        let mut standing = self.member.standing.clone();
-        let before = standing.borrow().cluster;
-        if before.is_none() && !self.member.disk_empty {
+        let mut status_watch = self.lifecycle.status.clone();
+        let before = status_watch.borrow().cluster;
+        if before.is_none() && !self.lifecycle.disk_empty {
             let message = "the data directory belongs to no cluster and is not empty; check \
                            its contents, and start with an empty one";
-            return Err(refused(Reason::DiskNotEmpty, message));
+            return Err(rejected(Reason::DiskNotEmpty, message));
         }
         if before.is_none_or(|before| before == cluster) {
             // If another admission is already pending, wait for its outcome.
-            let _ = self.member.admissions.try_send(admission(cluster));
+            let _ = self.lifecycle.admissions.try_send(admission(cluster));
         }
-        let known = standing.wait_for(|now| now.cluster.is_some());
-        let known = known.await.map_err(|_| not_serving())?.cluster;
-        if let Some(other) = known.filter(|known| *known != cluster) {
+        let joined = status_watch.wait_for(|status| status.cluster.is_some());
+        let joined = joined.await.map_err(|_| not_serving())?.cluster;
+        if let Some(other) = joined.filter(|joined| *joined != cluster) {
             let message = format!("cluster_id: this broker belongs to cluster {other}");
-            return Err(refused(Reason::WrongCluster, message));
+            return Err(rejected(Reason::WrongCluster, message));
         }
         Ok(())
     }
@@ -353,6 +363,6 @@ fn check(yaml: String) -> anyhow::Result<Settings> {
     };
     Ok(Settings::parse(
         &RawConfig::read(&layers)?,
-        &Machine::this()?,
+        &Machine::detect()?,
     )?)
 }

@@ -11,7 +11,7 @@ use headwater_proto::internal::v1::member_service_server::MemberService;
 use tonic::{Request, Response, Status};
 
 use super::Service;
-use super::operate::named;
+use super::operate::parse_broker_id;
 use crate::auth::Principal;
 use crate::error::BrokerError;
 
@@ -40,8 +40,8 @@ impl MemberService for Service {
 
 impl Service {
     async fn change(&self, principal: &Principal, change: Change) -> Result<(), BrokerError> {
-        let id = |id| named("broker_id", id);
-        let command = |command| self.broker.command(principal, command);
+        let id = |id| parse_broker_id("broker_id", id);
+        let command = |command| self.broker.propose_broker_command(principal, command);
         let operation = match change {
             Change::TakeToken(broker) => {
                 let (broker, time_ms) = (id(broker)?, self.broker.now().wall_ms);
@@ -69,7 +69,9 @@ impl Service {
             }
             Change::Rebalance(_) => Operation::Rebalance,
         };
-        self.broker.operate(principal, operation, false).await?;
+        self.broker
+            .start_operation(principal, operation, false)
+            .await?;
         Ok(())
     }
 }

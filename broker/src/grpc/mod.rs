@@ -5,13 +5,11 @@ mod consume;
 mod consumer;
 mod convert;
 mod cursors;
-mod direct;
-mod elements;
+mod element_limits;
 mod fetched;
 mod group;
 mod health;
 pub(crate) mod internal;
-mod limit;
 mod members;
 mod offsets;
 mod operate;
@@ -23,6 +21,8 @@ mod subscribe;
 mod tier;
 mod tier_status;
 mod topic;
+mod transport;
+mod zero_copy_routes;
 
 use std::sync::Arc;
 
@@ -34,7 +34,7 @@ use crate::rpc::status;
 
 /// Header sent by clients that connect to other brokers themselves. Their requests are not
 /// forwarded, but rejected with the address of the responsible broker.
-const DIRECT: &str = "headwater-direct";
+const DIRECT_HEADER: &str = "headwater-direct";
 
 /// State shared by all services.
 #[derive(Clone)]
@@ -48,8 +48,8 @@ impl Service {
     fn principal<T>(&self, request: &tonic::Request<T>) -> Principal {
         let known = request.extensions().get::<Principal>().cloned();
         known.unwrap_or_else(|| {
-            let is_direct = request.metadata().contains_key(DIRECT);
-            Principal::anonymous().directly(is_direct)
+            let is_direct = request.metadata().contains_key(DIRECT_HEADER);
+            Principal::anonymous().with_direct(is_direct)
         })
     }
 }

@@ -17,13 +17,13 @@ pub(super) fn partitions(
     broker: &Broker,
     principal: &Principal,
     action: Action,
-    asked: &[v1::TopicPartitions],
+    requested: &[v1::TopicPartitions],
 ) -> Result<Vec<PartitionKey>, BrokerError> {
-    let (mut keys, mut whole) = (Vec::new(), BTreeSet::new());
-    for v1::TopicPartitions { topic, partitions } in asked {
+    let (mut keys, mut whole_topics) = (Vec::new(), BTreeSet::new());
+    for v1::TopicPartitions { topic, partitions } in requested {
         match partitions.as_slice() {
             // Deduplicate, or a small request that repeats a name would get a huge response.
-            [] if !whole.insert(topic) => {}
+            [] if !whole_topics.insert(topic) => {}
             [] => keys.extend(broker.partition_keys(principal, action, topic)?),
             partitions => {
                 for partition in partitions {
@@ -62,41 +62,44 @@ pub(super) async fn commit(
         .iter()
         .map(|offset| offset.topic.len() + offset.metadata.len());
     let _memory = broker.reserve_request(bytes.sum()).await;
-    let mut answers = Vec::with_capacity(offsets.len());
-    let (mut places, mut committed) = (Vec::new(), Vec::new());
+    let mut responses = Vec::with_capacity(offsets.len());
+    let (mut indexes, mut committed) = (Vec::new(), Vec::new());
     for offset in offsets {
-        let read = read(broker, principal, &offset);
-        let error = match read {
+        let parsed = parse_offset(broker, principal, &offset);
+        let error = match parsed {
             Ok(offset) => {
-                places.push(answers.len());
+                indexes.push(responses.len());
                 committed.push(offset);
                 None
             }
             Err(error) => Some(status::entry(&error)),
         };
-        answers.push(v1::CommittedOffset {
+        responses.push(v1::CommittedOffset {
             topic: offset.topic,
             partition: offset.partition,
             error,
         });
     }
     if committed.is_empty() {
-        return Ok(answers);
+        return Ok(responses);
     }
     let request = Request::Commit {
         caller: by,
         offsets: committed,
     };
-    let Response::Partitions(results) = broker.ask_group(principal, group, request).await? else {
+    let Response::Partitions(results) = broker.group_request(principal, group, request).await?
+    else {
         unreachable!("a commit returns a result for each partition");
     };
-    for (place, result) in places.into_iter().zip(results) {
-        answers[place].error = result.err().map(|refusal| status::entry(&refusal.into()));
+    for (index, result) in indexes.into_iter().zip(results) {
+        responses[index].error = result
+            .err()
+            .map(|rejection| status::entry(&rejection.into()));
     }
-    Ok(answers)
+    Ok(responses)
 }
 
-fn read(
+fn parse_offset(
     broker: &Broker,
     principal: &Principal,
     offset: &v1::GroupOffset,

@@ -20,7 +20,7 @@ impl Service {
         broker_id: i32,
         validate_only: bool,
     ) -> Result<Option<v1::Plan>, BrokerError> {
-        let operation = operation(named("broker_id", broker_id)?);
+        let operation = operation(parse_broker_id("broker_id", broker_id)?);
         self.operate(principal, operation, validate_only).await
     }
 
@@ -30,7 +30,9 @@ impl Service {
         operation: Operation,
         validate_only: bool,
     ) -> Result<Option<v1::Plan>, BrokerError> {
-        let planned = self.broker.operate(principal, operation, validate_only);
+        let planned = self
+            .broker
+            .start_operation(principal, operation, validate_only);
         Ok(Some(plan_to_wire(&planned.await?, &self.broker.image())))
     }
 
@@ -40,10 +42,10 @@ impl Service {
     ) -> Result<v1::ReplaceBrokerResponse, BrokerError> {
         let principal = self.principal(&request);
         let request = request.into_inner();
-        let old = named("broker_id", request.broker_id)?;
+        let old = parse_broker_id("broker_id", request.broker_id)?;
         let new = match request.replacement_id {
             0 => successor(&self.broker.image(), old),
-            id => Some(named("replacement_id", id)?),
+            id => Some(parse_broker_id("replacement_id", id)?),
         };
         let operation = Operation::Replace {
             old,
@@ -57,13 +59,16 @@ impl Service {
         })
     }
 
-    pub(super) async fn move_one(
+    pub(super) async fn start_partition_move(
         &self,
         request: Request<v1::MovePartitionRequest>,
     ) -> Result<v1::MovePartitionResponse, BrokerError> {
         let principal = self.principal(&request);
         let request = request.into_inner();
-        let replicas = request.replicas.iter().map(|id| named("replicas", *id));
+        let replicas = request
+            .replicas
+            .iter()
+            .map(|id| parse_broker_id("replicas", *id));
         let operation = Operation::Move(ReplicaMove {
             partition: self.partition(&principal, &request.topic, request.partition)?,
             replicas: replicas.collect::<Result<_, _>>()?,
@@ -94,7 +99,7 @@ impl Service {
         }
         let operation = Operation::ElectUncleanLeader {
             partition: self.partition(&principal, &request.topic, request.partition)?,
-            broker: named("broker_id", request.broker_id)?,
+            broker: parse_broker_id("broker_id", request.broker_id)?,
         };
         let plan = self.operate(&principal, operation, request.validate_only);
         Ok(v1::ElectLeaderResponse { plan: plan.await? })
@@ -102,7 +107,7 @@ impl Service {
 }
 
 /// Parses a broker id in a request field.
-pub(super) fn named(field: &str, id: i32) -> Result<BrokerId, BrokerError> {
+pub(super) fn parse_broker_id(field: &str, id: i32) -> Result<BrokerId, BrokerError> {
     match u32::try_from(id) {
         Ok(id) if id > 0 => Ok(BrokerId(id)),
         _ => Err(BrokerError::invalid(
@@ -114,7 +119,7 @@ pub(super) fn named(field: &str, id: i32) -> Result<BrokerId, BrokerError> {
 
 fn plan_to_wire(plan: &Plan, image: &Image) -> v1::Plan {
     let leader = |leader: Option<BrokerId>| leader.map_or(-1, |leader| leader.0 as i32);
-    let one = |planned: &PlannedMove| {
+    let move_to_wire = |planned: &PlannedMove| {
         let topic = image.topic_by_id(TopicId(planned.partition.topic))?;
         Some(v1::PartitionMove {
             topic: topic.name.to_string(),
@@ -126,6 +131,6 @@ fn plan_to_wire(plan: &Plan, image: &Image) -> v1::Plan {
         })
     };
     v1::Plan {
-        moves: plan.moves.iter().filter_map(one).collect(),
+        moves: plan.moves.iter().filter_map(move_to_wire).collect(),
     }
 }

@@ -9,7 +9,7 @@ use tonic::{Request, Response, Status, Streaming};
 use super::{Service, convert, status};
 use crate::auth::Action;
 use crate::error::BrokerError;
-use crate::facade::{ProduceRequest, Produced};
+use crate::facade::{ProduceRequest, ProduceResult};
 
 #[tonic::async_trait]
 impl ProducerService for Service {
@@ -24,11 +24,11 @@ impl ProducerService for Service {
             let request = convert::records_request(request)?;
             self.broker.produce_records(&principal, request).await?
         } else {
-            convert::only_batch(&request)?;
+            convert::check_batch_request(&request)?;
             let index = request.partition.unwrap_or_default();
-            let partition = self
-                .broker
-                .way(&principal, Action::Produce, &request.topic, index)?;
+            let partition =
+                self.broker
+                    .authorized_route(&principal, Action::Produce, &request.topic, index)?;
             let batch = self
                 .broker
                 .validate(self.broker.verify(request.batch)?)
@@ -40,14 +40,14 @@ impl ProducerService for Service {
                 acks,
                 expected_offset,
                 order: None,
-                duplicate_if: DuplicateMatch::SameBytes,
+                duplicate_match: DuplicateMatch::SameBytes,
                 pipeline: PipelinePosition::Unknown,
             };
             vec![self.broker.produce(request).await]
         };
         // A total failure is returned as the call's status; a partial one is reported in the acks.
         if let [
-            Produced {
+            ProduceResult {
                 result: Err(error), ..
             },
         ] = produced.as_slice()
@@ -91,7 +91,7 @@ impl ProducerService for Service {
 }
 
 /// Converts one partition's produce result.
-pub(super) fn ack(part: &Produced, hide_offsets: bool) -> v1::PartitionAck {
+pub(super) fn ack(part: &ProduceResult, hide_offsets: bool) -> v1::PartitionAck {
     let failed = |error: &BrokerError| v1::PartitionAck {
         partition: part.partition as i32,
         base_offset: -1,

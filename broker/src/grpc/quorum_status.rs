@@ -26,7 +26,7 @@ pub(crate) struct QuorumView {
 #[derive(Default)]
 pub(crate) struct VoterView {
     /// Time since the voter's last response to the leader.
-    pub(crate) silent_ms: Option<i64>,
+    pub(crate) last_contact_ms: Option<i64>,
     /// Number of committed entries that the voter lacks.
     pub(crate) lag: Option<i64>,
 }
@@ -41,7 +41,7 @@ pub(crate) async fn quorum_view(broker: &Arc<Broker>) -> QuorumView {
     let voter = |id: &i32| {
         let progress = view.progress.iter().find(|it| it.broker_id == *id);
         let voter = progress.map(|progress| VoterView {
-            silent_ms: progress.last_contact_ms,
+            last_contact_ms: progress.last_contact_ms,
             lag: progress.lag_entries,
         });
         (BrokerId(*id as u32), voter.unwrap_or_default())
@@ -79,7 +79,7 @@ impl Service {
 
     fn own_quorum_view(&self) -> v1::GetQuorumResponse {
         let quorum = self.broker.quorum();
-        let own = self.broker.id();
+        let own_id = self.broker.id();
         let now_ms = self.broker.now().monotonic_ms;
         let ids = |brokers: BTreeSet<BrokerId>| brokers.iter().map(|id| id.0 as i32).collect();
         let to_wire = |(id, progress): (BrokerId, Progress)| v1::VoterProgress {
@@ -91,8 +91,8 @@ impl Service {
         };
         let mut progress = quorum.progress;
         // A single broker runs no quorum that would report its progress.
-        if quorum.leader == Some(own) {
-            progress.entry(own).or_insert(Progress {
+        if quorum.leader == Some(own_id) {
+            progress.entry(own_id).or_insert(Progress {
                 responded_ms: Some(now_ms),
                 lag: Some(0),
             });
@@ -102,7 +102,7 @@ impl Service {
             term: quorum.term as i64,
             voters: ids(quorum.voters.current),
             former_voters: ids(quorum.voters.outgoing),
-            view_of: Some(own.0 as i32),
+            view_of: Some(own_id.0 as i32),
             in_quorum: Some(self.broker.in_quorum()),
             progress: progress.into_iter().map(to_wire).collect(),
             unanswered: Vec::new(),
@@ -121,7 +121,7 @@ fn best_view(
         (view.in_quorum, view.term, is_leader)
     };
     let mut best = own;
-    for (id, mut view) in responses.answered {
+    for (id, mut view) in responses.succeeded {
         // Older versions set neither field.
         view.view_of = Some(id.0 as i32);
         view.in_quorum.get_or_insert(view.leader >= 0);
@@ -129,7 +129,7 @@ fn best_view(
             best = view;
         }
     }
-    best.unanswered = responses.unanswered;
+    best.unanswered = responses.failed;
     best
 }
 
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stale_view_yields_to_the_current_leaders() {
+    fn the_current_leaders_view_replaces_a_stale_one() {
         let (yes, no) = (Some(true), Some(false));
         for (own, second, third, expected) in [
             (view(-1, 9, no), view(3, 5, yes), view(3, 5, yes), 3),
@@ -157,8 +157,8 @@ mod tests {
             (view(-1, 4, no), view(-1, 4, None), view(-1, 4, no), 1),
         ] {
             let responses = Responses {
-                answered: vec![(BrokerId(2), second), (BrokerId(3), third)],
-                unanswered: Vec::new(),
+                succeeded: vec![(BrokerId(2), second), (BrokerId(3), third)],
+                failed: Vec::new(),
             };
             assert_eq!(best_view(own, responses).view_of, Some(expected));
         }

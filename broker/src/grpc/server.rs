@@ -12,8 +12,8 @@ use headwater_proto::v1::topic_service_server::TopicServiceServer;
 use tonic::transport::Server;
 
 use super::Service;
-use super::direct::Direct;
-use super::limit::AnswerLayer;
+use super::transport::ResponseLayer;
+use super::zero_copy_routes::ZeroCopyRoutes;
 use crate::config::Settings;
 use crate::contact::Contact;
 use crate::facade::Broker;
@@ -101,15 +101,15 @@ pub(crate) async fn serve(
         .max_concurrent_streams(limits.streams_per_connection_max)
         .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
-        .layer(AnswerLayer { metrics })
+        .layer(ResponseLayer { metrics })
         .add_service(health)
         .add_service(reflection_v1)
         .add_service(reflection_v1alpha)
-        .add_service(Direct {
+        .add_service(ZeroCopyRoutes {
             service: service.clone(),
             generated: ProducerServiceServer::new(service.clone()),
         })
-        .add_service(Direct {
+        .add_service(ZeroCopyRoutes {
             service: service.clone(),
             generated: ConsumerServiceServer::new(service.clone()),
         })

@@ -27,7 +27,7 @@ use tonic::Status;
 use super::{convert, producer, status};
 use crate::auth::{Action, Principal};
 use crate::error::BrokerError;
-use crate::facade::{Broker, ProduceRequest, Produced, Route};
+use crate::facade::{Broker, ProduceRequest, ProduceResult, Route};
 use crate::limits::{
     DRAIN_RECONNECT, MESSAGE_BYTES_MAX, STREAM_ACKS_PER_MESSAGE_MAX, STREAM_BATCHES_UNACKED_MAX,
     STREAM_PARTITIONS_MAX,
@@ -42,11 +42,11 @@ struct InFlight {
     records: u32,
     result: Option<Result<Outcome, BrokerError>>,
     /// One of [`STREAM_BATCHES_UNACKED_MAX`] permits, released with the ack.
-    _place: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
 /// The unacknowledged batches of one partition, in order.
-struct AckLane {
+struct AckQueue {
     topic: String,
     partition: u32,
     in_flight: VecDeque<InFlight>,
@@ -55,7 +55,7 @@ struct AckLane {
 /// State shared by the reader task and the response stream.
 #[derive(Default)]
 struct Shared {
-    lanes: Vec<AckLane>,
+    queues: Vec<AckQueue>,
     unacked_bytes: usize,
     /// With `acks: NONE`, acks carry no offsets.
     hide_offsets: bool,
@@ -68,15 +68,15 @@ pub(super) fn run(
     requests: Receiving<v1::ProduceStreamRequest>,
 ) -> impl Stream<Item = Result<v1::ProduceStreamResponse, Status>> + Send {
     let (replies, outcomes) = mpsc::unbounded_channel();
-    let (control, said) = mpsc::channel(1);
+    let (control, control_receiver) = mpsc::channel(1);
     let (failed, failure) = oneshot::channel();
     let shared = Arc::new(Mutex::new(Shared::default()));
-    let answers = Answers {
+    let responses = Responses {
         broker: broker.clone(),
         shared: shared.clone(),
         outcomes,
         ready: Vec::new(),
-        said,
+        control: control_receiver,
         failure: Some(failure),
     };
     tokio::spawn(async move {
@@ -84,9 +84,9 @@ pub(super) fn run(
             let _ = failed.send(status);
         }
     });
-    futures::stream::unfold(answers, |mut answers| async move {
-        let answer = answers.next().await?;
-        Some((answer, answers))
+    futures::stream::unfold(responses, |mut responses| async move {
+        let response = responses.next().await?;
+        Some((response, responses))
     })
 }
 
@@ -100,7 +100,7 @@ async fn serve(
     replies: mpsc::UnboundedSender<StreamReply>,
     control: mpsc::Sender<BrokerMessage>,
 ) -> Result<(), Status> {
-    let open = opening(&mut requests).await?;
+    let open = read_open(&mut requests).await?;
     let mut reader = Reader {
         stream: broker.open_stream(),
         credit_bytes: broker.limits().produce_stream_credit_bytes,
@@ -112,8 +112,8 @@ async fn serve(
         shared,
         replies,
         next_index: 0,
-        lanes: HashMap::new(),
-        places: Arc::new(Semaphore::new(STREAM_BATCHES_UNACKED_MAX)),
+        partitions: HashMap::new(),
+        batch_permits: Arc::new(Semaphore::new(STREAM_BATCHES_UNACKED_MAX)),
     };
     reader.shared.lock().hide_offsets = reader.acks == Acks::None;
     let opened = BrokerMessage::Opened(v1::ProduceStreamOpened {
@@ -126,10 +126,13 @@ async fn serve(
     result
 }
 
-async fn opening(
+async fn read_open(
     requests: &mut Receiving<v1::ProduceStreamRequest>,
 ) -> Result<v1::ProduceStreamOpen, Status> {
-    let first = requests.message().await.map_err(status::of_request)?;
+    let first = requests
+        .message()
+        .await
+        .map_err(status::from_decode_error)?;
     match first.and_then(|first| first.message) {
         Some(ClientMessage::Open(open)) => Ok(open),
         _ => Err(BrokerError::invalid("open", "it must be the first message of a stream").into()),
@@ -160,13 +163,13 @@ struct Reader {
     compression: Option<Compression>,
     credit_bytes: usize,
     next_index: u64,
-    places: Arc<Semaphore>,
-    lanes: HashMap<(String, i32), Lane>,
+    batch_permits: Arc<Semaphore>,
+    partitions: HashMap<(String, i32), PartitionState>,
 }
 
 /// The reader's state for one partition.
-struct Lane {
-    number: usize,
+struct PartitionState {
+    queue_index: usize,
     /// The cached route, with the topology revision it was resolved at.
     partition: Option<(u64, Route)>,
     window: u32,
@@ -191,7 +194,7 @@ impl Reader {
                 }
             };
             let message = tokio::select! {
-                message = requests.message() => message.map_err(status::of_request)?,
+                message = requests.message() => message.map_err(status::from_decode_error)?,
                 () = ended => {
                     if end.is_some() {
                         return Ok(());
@@ -221,16 +224,16 @@ impl Reader {
         if batch.topic.is_empty() {
             batch.topic.clone_from(&self.default_topic);
         }
-        let (lane, window, position) = self.place(&batch)?;
+        let (queue_index, window, position) = self.assign_position(&batch)?;
         let slot = StreamSlot {
-            lane,
+            queue: queue_index,
             index: self.next_index,
         };
         self.next_index += 1;
         // Limit the number of batches too, because tiny ones cost almost no credit.
-        let place = self.places.clone().acquire_owned().await;
-        let place = place.expect("the semaphore is never closed");
-        self.take_credit(slot, bytes, batch.request_seq, place)?;
+        let permit = self.batch_permits.clone().acquire_owned().await;
+        let permit = permit.expect("the semaphore is never closed");
+        self.take_credit(slot, bytes, batch.request_seq, permit)?;
         let memory = self.broker.reserve_request(bytes).await;
         let name = (std::mem::take(&mut batch.topic), batch.partition);
         let expected_offset = convert::expected_offset(batch.expected_offset);
@@ -238,11 +241,11 @@ impl Reader {
             (Ok(partition), Ok(expected)) => self
                 .encode(&name.0, batch)
                 .await
-                .map(|(batch, duplicate_if)| (partition, batch, duplicate_if, expected)),
+                .map(|(batch, duplicate_match)| (partition, batch, duplicate_match, expected)),
             (Err(error), _) | (_, Err(error)) => Err(error),
         };
         match prepared {
-            Ok((partition, batch, duplicate_if, expected_offset)) => {
+            Ok((partition, batch, duplicate_match, expected_offset)) => {
                 self.count_records(slot, &batch);
                 let order = Order {
                     stream: self.stream,
@@ -255,13 +258,13 @@ impl Reader {
                     acks: self.acks,
                     expected_offset,
                     order: Some(order),
-                    duplicate_if,
+                    duplicate_match,
                     pipeline: PipelinePosition::Unknown,
                 };
                 let route = ReplyRoute::Stream(self.replies.clone(), slot);
                 self.broker.append(request, route, memory);
             }
-            Err(error) => self.refuse(slot, error),
+            Err(error) => self.reject(slot, error),
         }
         Ok(())
     }
@@ -269,37 +272,40 @@ impl Reader {
     /// Assigns the batch its position in the partition's order. Positions count every batch sent,
     /// so a rejection, here or by the replica, leaves a gap that fails all later batches of the
     /// same window.
-    fn place(&mut self, batch: &v1::ProduceStreamBatch) -> Result<(usize, u32, u64), Status> {
+    fn assign_position(
+        &mut self,
+        batch: &v1::ProduceStreamBatch,
+    ) -> Result<(usize, u32, u64), Status> {
         let name = (batch.topic.clone(), batch.partition);
-        let count = self.lanes.len();
-        if count >= STREAM_PARTITIONS_MAX && !self.lanes.contains_key(&name) {
+        let count = self.partitions.len();
+        if count >= STREAM_PARTITIONS_MAX && !self.partitions.contains_key(&name) {
             let message = format!(
                 "one stream writes to at most {STREAM_PARTITIONS_MAX} partitions; open another"
             );
             return Err(BrokerError::invalid("batch.partition", message).into());
         }
-        let lane = self.lanes.entry(name).or_insert_with(|| {
-            self.shared.lock().lanes.push(AckLane {
+        let state = self.partitions.entry(name).or_insert_with(|| {
+            self.shared.lock().queues.push(AckQueue {
                 topic: batch.topic.clone(),
                 partition: u32::try_from(batch.partition).unwrap_or_default(),
                 in_flight: VecDeque::new(),
             });
-            Lane {
-                number: count,
+            PartitionState {
+                queue_index: count,
                 partition: None,
                 window: batch.window,
                 next_position: 0,
             }
         });
-        if batch.window > lane.window {
-            lane.window = batch.window;
-            lane.next_position = 0;
+        if batch.window > state.window {
+            state.window = batch.window;
+            state.next_position = 0;
         }
-        let position = lane.next_position;
-        if batch.window == lane.window {
-            lane.next_position += 1;
+        let position = state.next_position;
+        if batch.window == state.window {
+            state.next_position += 1;
         }
-        Ok((lane.number, batch.window, position))
+        Ok((state.queue_index, batch.window, position))
     }
 
     fn take_credit(
@@ -307,7 +313,7 @@ impl Reader {
         slot: StreamSlot,
         bytes: usize,
         request_seq: i64,
-        place: OwnedSemaphorePermit,
+        permit: OwnedSemaphorePermit,
     ) -> Result<(), Status> {
         let mut shared = self.shared.lock();
         let unacked = shared.unacked_bytes + bytes;
@@ -322,28 +328,28 @@ impl Reader {
             bytes,
             records: 0,
             result: None,
-            _place: place,
+            _permit: permit,
         };
-        shared.lanes[slot.lane].in_flight.push_back(in_flight);
+        shared.queues[slot.queue].in_flight.push_back(in_flight);
         Ok(())
     }
 
     fn partition(&mut self, name: &(String, i32)) -> Result<Route, BrokerError> {
         let revision = self.broker.topology();
-        let lane = self
-            .lanes
+        let state = self
+            .partitions
             .get_mut(name)
             .expect("assign_position has created the entry");
-        if let Some((cached, partition)) = &lane.partition
+        if let Some((cached, partition)) = &state.partition
             && *cached == revision
         {
             return Ok(partition.clone());
         }
         let (topic, index) = (&name.0, name.1);
-        let partition = self
-            .broker
-            .way(&self.principal, Action::Produce, topic, index)?;
-        lane.partition = Some((revision, partition.clone()));
+        let partition =
+            self.broker
+                .authorized_route(&self.principal, Action::Produce, topic, index)?;
+        state.partition = Some((revision, partition.clone()));
         Ok(partition)
     }
 
@@ -375,13 +381,13 @@ impl Reader {
 
     fn count_records(&self, slot: StreamSlot, batch: &Batch) {
         let mut shared = self.shared.lock();
-        if let Some(last) = shared.lanes[slot.lane].in_flight.back_mut() {
+        if let Some(last) = shared.queues[slot.queue].in_flight.back_mut() {
             last.records = batch.header().record_count;
         }
     }
 
-    fn refuse(&self, slot: StreamSlot, error: BrokerError) {
-        if let Some(last) = self.shared.lock().lanes[slot.lane].in_flight.back_mut() {
+    fn reject(&self, slot: StreamSlot, error: BrokerError) {
+        if let Some(last) = self.shared.lock().queues[slot.queue].in_flight.back_mut() {
             last.result = Some(Err(error));
         }
         // Wakes the response stream. The actual result is already in the queue.
@@ -392,32 +398,35 @@ impl Reader {
     }
 
     fn close(&mut self) {
-        let partitions = self.lanes.drain().filter_map(|(_, lane)| lane.partition);
+        let partitions = self
+            .partitions
+            .drain()
+            .filter_map(|(_, state)| state.partition);
         let keys: Vec<PartitionKey> = partitions.map(|(_, partition)| partition.key()).collect();
         self.broker.close_stream(self.stream, keys);
     }
 }
 
 /// The response side of a stream.
-struct Answers {
+struct Responses {
     broker: Arc<Broker>,
     shared: Arc<Mutex<Shared>>,
     outcomes: mpsc::UnboundedReceiver<StreamReply>,
     ready: Vec<StreamReply>,
     /// Control messages from the reader task.
-    said: mpsc::Receiver<BrokerMessage>,
+    control: mpsc::Receiver<BrokerMessage>,
     /// The error that ended the reader task, if any. It is sent after the last ack.
     failure: Option<oneshot::Receiver<Status>>,
 }
 
-impl Answers {
+impl Responses {
     /// Returns the next message, coalescing all available acks. An error that ended the stream
     /// comes after all in-flight batches are acknowledged.
     async fn next(&mut self) -> Option<Result<v1::ProduceStreamResponse, Status>> {
         loop {
             tokio::select! {
                 biased;
-                Some(message) = self.said.recv() => return Some(response(message)),
+                Some(message) = self.control.recv() => return Some(response(message)),
                 count = self.outcomes.recv_many(&mut self.ready, STREAM_ACKS_PER_MESSAGE_MAX) => {
                     if count == 0 {
                         return self.failure.take()?.await.ok().map(Err);
@@ -437,18 +446,18 @@ impl Answers {
         let hide_offsets = shared.hide_offsets;
         let mut message = v1::ProduceStreamAcks::default();
         for StreamReply { slot, result } in replies {
-            let AckLane {
+            let AckQueue {
                 topic,
                 partition,
                 in_flight,
-            } = &mut shared.lanes[slot.lane];
+            } = &mut shared.queues[slot.queue];
             if let Some(batch) = in_flight.iter_mut().find(|batch| batch.index == slot.index) {
-                let refused = |refusal| BrokerError::Refused {
+                let rejected = |rejection| BrokerError::Rejected {
                     topic: topic.clone(),
                     partition: *partition,
-                    refusal,
+                    rejection,
                 };
-                batch.result.get_or_insert_with(|| result.map_err(refused));
+                batch.result.get_or_insert_with(|| result.map_err(rejected));
             }
             let mut credit = 0;
             while let Some(batch) = in_flight.pop_front_if(|batch| batch.result.is_some()) {
@@ -465,7 +474,7 @@ impl Answers {
         let result = batch
             .result
             .expect("only completed batches are acknowledged");
-        let produced = Produced { partition, result };
+        let produced = ProduceResult { partition, result };
         self.broker
             .observe_produce(batch.records, batch.bytes, produced.result.as_ref().err());
         if let Err(error) = &produced.result {

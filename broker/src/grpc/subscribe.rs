@@ -12,27 +12,28 @@ use headwater_record::Offset;
 use tokio::sync::watch;
 use tonic::Status;
 
-use super::cursors::{Cursor, Cursors, Reading};
+use super::cursors::{Cursor, CursorReader, Cursors};
 use super::{convert, fetched, status};
 use crate::auth::{Action, Principal};
 use crate::error::BrokerError;
 use crate::facade::{Broker, FetchedPartition, Payload, Route};
 use crate::limits::{
-    ANSWER_BYTES, DRAIN_RECONNECT, HEARTBEAT_DEFAULT, HEARTBEAT_MIN, REQUEST_PARTITIONS_MAX,
+    DRAIN_RECONNECT, HEARTBEAT_DEFAULT, HEARTBEAT_MIN, REQUEST_PARTITIONS_MAX,
+    RESPONSE_BYTES_DEFAULT,
 };
-use crate::memory::Held;
-use crate::net::Cutoff;
+use crate::memory::HeldMemory;
+use crate::net::CloseHandle;
 use crate::partition::read::Position;
 
 struct Subscription {
     broker: Arc<Broker>,
     principal: Principal,
-    reading: Reading,
+    reader: CursorReader,
     cursors: Cursors,
     /// Topics subscribed to without a partition list. Their new partitions join the subscription.
     topics: Vec<String>,
     topology: watch::Receiver<u64>,
-    records_left: Option<i64>,
+    records_remaining: Option<i64>,
     heartbeat: Duration,
     /// Whether to skip unreadable records instead of failing.
     skip_unreadable: bool,
@@ -43,8 +44,8 @@ struct Subscription {
 pub(super) async fn start(
     broker: Arc<Broker>,
     principal: Principal,
-    reader: Cutoff,
-    held: Held,
+    reader: CloseHandle,
+    held: HeldMemory,
     request: v1::SubscribeRequest,
 ) -> Result<impl Stream<Item = Result<v1::SubscribeResponse, Status>> + Send, Status> {
     let subscription = Subscription::open(broker, principal, reader, held, request).await?;
@@ -61,8 +62,8 @@ impl Subscription {
     async fn open(
         broker: Arc<Broker>,
         principal: Principal,
-        reader: Cutoff,
-        held: Held,
+        reader: CloseHandle,
+        held: HeldMemory,
         request: v1::SubscribeRequest,
     ) -> Result<Subscription, BrokerError> {
         convert::check_count("subscriptions", request.subscriptions.len())?;
@@ -72,9 +73,9 @@ impl Subscription {
             ms => Duration::from_millis(ms as u64).max(HEARTBEAT_MIN),
         };
         let bytes_max = broker.limits().subscribe_buffer_bytes;
-        let asked = convert::size("max_bytes", request.max_bytes, ANSWER_BYTES)?;
-        let records = fetched::encoding(request.encoding)?;
-        let records_left = match request.max_records {
+        let requested = convert::size("max_bytes", request.max_bytes, RESPONSE_BYTES_DEFAULT)?;
+        let records = fetched::wants_records(request.encoding)?;
+        let records_remaining = match request.max_records {
             0 => None,
             count if count > 0 && records => Some(count),
             _ => {
@@ -84,30 +85,28 @@ impl Subscription {
         };
         let topology = broker.watch_topology();
         let mut topics = Vec::new();
-        let mut questions = Vec::new();
+        let mut queries = Vec::new();
         for subscription in request.subscriptions {
-            let whole = subscription.partitions.is_empty();
-            if whole {
+            let is_whole_topic = subscription.partitions.is_empty();
+            if is_whole_topic {
                 topics.push(subscription.topic.clone());
             }
-            questions.extend(asked_partitions(&broker, &principal, subscription)?);
+            queries.extend(requested_partitions(&broker, &principal, subscription)?);
         }
-        convert::check_count("subscriptions.partitions", questions.len())?;
-        let partitions: Vec<_> = questions
+        convert::check_count("subscriptions.partitions", queries.len())?;
+        let partitions: Vec<_> = queries
             .iter()
             .map(|(partition, _)| partition.clone())
             .collect();
-        let mut known = HashSet::new();
-        let twice = partitions.iter();
-        let mut twice = twice.filter(|partition: &&Route| !known.insert(partition.key()));
-        if let Some(partition) = twice.next() {
+        let mut seen = HashSet::new();
+        let duplicates = partitions.iter();
+        let mut duplicates = duplicates.filter(|partition: &&Route| !seen.insert(partition.key()));
+        if let Some(partition) = duplicates.next() {
             let (topic, partition) = (partition.topic(), partition.key().index);
             let message = format!("partition {partition} of topic {topic} is named twice");
             return Err(BrokerError::invalid("subscriptions", message));
         }
-        let resolved = broker
-            .resolve(questions.into_iter().map(Ok).collect())
-            .await;
+        let resolved = broker.resolve(queries.into_iter().map(Ok).collect()).await;
         let mut cursors = Cursors::default();
         for (partition, resolved) in partitions.into_iter().zip(resolved) {
             let resolved = resolved?;
@@ -117,11 +116,11 @@ impl Subscription {
             cursors.add(Cursor::new(partition, resolved.offset, until));
         }
         Ok(Subscription {
-            reading: Reading {
+            reader: CursorReader {
                 principal: principal.clone(),
-                records,
-                bytes_max: asked.min(bytes_max),
-                reader,
+                decode_records: records,
+                bytes_max: requested.min(bytes_max),
+                close_handle: reader,
                 held,
             },
             topics: if request.until_latest {
@@ -134,7 +133,7 @@ impl Subscription {
             principal,
             cursors,
             topology,
-            records_left,
+            records_remaining,
             skip_unreadable: request.skip_unreadable,
             heartbeat,
         })
@@ -162,9 +161,9 @@ impl Subscription {
                 return None;
             }
             tokio::select! {
-                () = self.cursors.news() => {}
+                () = self.cursors.wait_for_data() => {}
                 () = &mut heartbeat => {
-                    return Some(message(Message::Heartbeat(self.places())));
+                    return Some(message(Message::Heartbeat(self.heartbeat_message())));
                 }
                 _ = self.topology.changed() => self.join_new_partitions(),
                 _ = draining.changed() => {}
@@ -173,17 +172,17 @@ impl Subscription {
     }
 
     fn is_done(&self) -> bool {
-        self.records_left == Some(0) || self.cursors.iter().all(Cursor::is_at_end)
+        self.records_remaining == Some(0) || self.cursors.iter().all(Cursor::is_at_end)
     }
 
     /// Reads from the next partition that has data, round-robin.
     async fn read(&mut self) -> Option<Result<v1::SubscribeResponse, BrokerError>> {
-        if self.records_left == Some(0) {
+        if self.records_remaining == Some(0) {
             return None;
         }
         loop {
-            let number = self.cursors.next_behind()?;
-            let read = self.reading.read(&self.broker, &mut self.cursors, number);
+            let number = self.cursors.next_ready()?;
+            let read = self.reader.read(&self.broker, &mut self.cursors, number);
             if let Some(fetched) = read.await {
                 return Some(self.deliver(number, fetched));
             }
@@ -208,19 +207,19 @@ impl Subscription {
                 records.retain(|stored| stored.offset < end);
                 fetched.next_offset = fetched.next_offset.min(end);
             }
-            if let Some(left) = &mut self.records_left {
-                let keep = usize::try_from(*left).unwrap_or(usize::MAX);
+            if let Some(remaining) = &mut self.records_remaining {
+                let keep = usize::try_from(*remaining).unwrap_or(usize::MAX);
                 if records.len() > keep {
                     records.truncate(keep);
                     if let Some(last) = records.last() {
                         fetched.next_offset = last.offset.plus(1);
                     }
                 }
-                *left -= records.len() as i64;
+                *remaining -= records.len() as i64;
             }
         }
         cursor.next_offset = fetched.next_offset;
-        let data = fetched::data((&cursor.partition).into(), fetched);
+        let data = fetched::partition_data((&cursor.partition).into(), fetched);
         self.ended = self.is_done();
         message_ok(Message::Data(data))
     }
@@ -234,35 +233,40 @@ impl Subscription {
     }
 
     fn join_new_partitions(&mut self) {
-        let mut known: HashMap<Arc<str>, usize> = HashMap::new();
+        let mut partition_counts: HashMap<Arc<str>, usize> = HashMap::new();
         for cursor in self.cursors.iter() {
-            *known.entry(cursor.partition.topic().clone()).or_default() += 1;
+            *partition_counts
+                .entry(cursor.partition.topic().clone())
+                .or_default() += 1;
         }
         for topic in &self.topics {
-            let Ok(partitions) = self.broker.ways(&self.principal, Action::Consume, topic) else {
+            let Ok(partitions) =
+                self.broker
+                    .authorized_routes(&self.principal, Action::Consume, topic)
+            else {
                 continue;
             };
             let count = partitions
                 .first()
-                .and_then(|first| known.get(first.topic()))
+                .and_then(|first| partition_counts.get(first.topic()))
                 .copied();
             let added = partitions.into_iter().skip(count.unwrap_or_default());
-            let room = REQUEST_PARTITIONS_MAX.saturating_sub(self.cursors.iter().len());
-            for partition in added.take(room) {
+            let capacity = REQUEST_PARTITIONS_MAX.saturating_sub(self.cursors.iter().len());
+            for partition in added.take(capacity) {
                 self.cursors.add(Cursor::new(partition, Offset::ZERO, None));
             }
         }
     }
 
-    fn places(&self) -> v1::SubscribeHeartbeat {
+    fn heartbeat_message(&self) -> v1::SubscribeHeartbeat {
         v1::SubscribeHeartbeat {
-            partitions: self.cursors.iter().map(Cursor::place).collect(),
+            partitions: self.cursors.iter().map(Cursor::position_report).collect(),
             quorum_lost: self.broker.has_lost_quorum(),
         }
     }
 }
 
-fn asked_partitions(
+fn requested_partitions(
     broker: &Broker,
     principal: &Principal,
     subscription: v1::Subscription,
@@ -272,7 +276,8 @@ fn asked_partitions(
         start => convert::position(start)?,
     };
     if subscription.partitions.is_empty() {
-        let partitions = broker.ways(principal, Action::Consume, &subscription.topic)?;
+        let partitions =
+            broker.authorized_routes(principal, Action::Consume, &subscription.topic)?;
         if let Some(first) = partitions.first() {
             first.check_topic(&subscription.topic_id)?;
         }
@@ -281,21 +286,25 @@ fn asked_partitions(
             .map(|partition| (partition, start))
             .collect());
     }
-    let one = |asked: v1::PartitionPosition| {
-        let partition = broker.way(
+    let parse_entry = |requested: v1::PartitionPosition| {
+        let partition = broker.authorized_route(
             principal,
             Action::Consume,
             &subscription.topic,
-            asked.partition,
+            requested.partition,
         )?;
         partition.check_topic(&subscription.topic_id)?;
-        let position = match asked.position {
+        let position = match requested.position {
             None => start,
             position => convert::position(position)?,
         };
         Ok((partition, position))
     };
-    subscription.partitions.into_iter().map(one).collect()
+    subscription
+        .partitions
+        .into_iter()
+        .map(parse_entry)
+        .collect()
 }
 
 fn message(message: Message) -> Result<v1::SubscribeResponse, Status> {

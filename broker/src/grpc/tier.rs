@@ -16,7 +16,7 @@ use tonic::{Request, Response, Status};
 
 use super::Service;
 use crate::auth::Principal;
-use crate::facade::{Verified, VerifyEvent};
+use crate::facade::{VerifyEvent, VerifySummary};
 use crate::limits::REPORT_TIMEOUT;
 use crate::peer::fan_out::report_timeout;
 
@@ -25,7 +25,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Maximum number of messages queued for a slow client. The verification pauses while the queue is
 /// full.
-const EVENTS_WAITING_MAX: usize = 64;
+const EVENT_QUEUE_MAX: usize = 64;
 
 #[tonic::async_trait]
 impl TierService for Service {
@@ -54,32 +54,32 @@ impl TierService for Service {
             true => Depth::Checksum,
             false => Depth::Length,
         };
-        let (answers, stream) = mpsc::channel(EVENTS_WAITING_MAX);
-        let (events, mut told) = mpsc::channel(EVENTS_WAITING_MAX);
+        let (responses, stream) = mpsc::channel(EVENT_QUEUE_MAX);
+        let (events, mut event_receiver) = mpsc::channel(EVENT_QUEUE_MAX);
         let broker = self.broker.clone();
-        let (service, caller, asked) = (self.clone(), principal.clone(), topics.clone());
+        let (service, caller, requested) = (self.clone(), principal.clone(), topics.clone());
         let check =
             tokio::spawn(
                 async move { broker.verify_tier(&principal, &topics, depth, events).await },
             );
         tokio::spawn(async move {
-            let mut answer = Answer::new(checksums);
+            let mut report = VerifyReport::new(checksums);
             let mut local_starts = None;
-            while let Some(event) = told.recv().await {
-                let Some(mut event) = answer.event(event) else {
+            while let Some(event) = event_receiver.recv().await {
+                let Some(mut event) = report.event(event) else {
                     continue;
                 };
                 if let Event::Problem(problem) = &mut event
                     && !problem.held_locally
                 {
                     if local_starts.is_none() {
-                        local_starts = Some(service.local_starts(&caller, &asked).await);
+                        local_starts = Some(service.local_starts(&caller, &requested).await);
                     }
                     let key = (problem.topic.clone(), problem.partition);
                     let start = local_starts.as_ref().and_then(|starts| starts.get(&key));
                     problem.held_locally = start.is_some_and(|start| *start <= problem.base_offset);
                 }
-                if answers.send(Ok(response(event))).await.is_err() {
+                if responses.send(Ok(response(event))).await.is_err() {
                     // The client has disconnected. Dropping the receiver cancels the verification.
                     return;
                 }
@@ -87,14 +87,14 @@ impl TierService for Service {
             let last = match check.await {
                 Ok(Ok(verified)) => {
                     service.broker.resolve_lost_objects(&verified.intact).await;
-                    Ok(response(answer.summary(&verified)))
+                    Ok(response(report.summary(&verified)))
                 }
                 Ok(Err(error)) => Err(Status::from(error)),
                 Err(_) => Err(Status::internal(
                     "the verification failed; see the broker's log",
                 )),
             };
-            drop(answers.send(last).await);
+            drop(responses.send(last).await);
         });
         Ok(Response::new(Box::pin(ReceiverStream::new(stream))))
     }
@@ -119,16 +119,16 @@ impl Service {
 }
 
 /// The accumulated progress of a verification.
-struct Answer {
+struct VerifyReport {
     summary: v1::VerifyTierSummary,
     /// Total objects and bytes to check, once known.
     total: Option<(i64, i64)>,
     progress_at: Instant,
 }
 
-impl Answer {
-    fn new(checksums: bool) -> Answer {
-        Answer {
+impl VerifyReport {
+    fn new(checksums: bool) -> VerifyReport {
+        VerifyReport {
             summary: v1::VerifyTierSummary {
                 checksums,
                 ..v1::VerifyTierSummary::default()
@@ -167,7 +167,7 @@ impl Answer {
         }
     }
 
-    fn summary(mut self, verified: &Verified) -> Event {
+    fn summary(mut self, verified: &VerifySummary) -> Event {
         self.summary.partitions = verified.partitions as i64;
         self.summary.partitions_unchecked = Some(verified.unchecked as i64);
         Event::Summary(self.summary)

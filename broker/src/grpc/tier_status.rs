@@ -21,9 +21,9 @@ impl Service {
         topics: &[String],
         timeout: Duration,
     ) -> Result<v1::GetTierStatusResponse, BrokerError> {
-        let own = self.own_tier_status(principal, topics, timeout);
+        let local = self.local_tier_status(principal, topics, timeout);
         if principal.is_direct() {
-            return own.await;
+            return local.await;
         }
         let image = self.broker.image();
         let visible = self.broker.tier_topics(&image, principal, topics)?;
@@ -43,11 +43,11 @@ impl Service {
             request,
             call,
         );
-        let (own, mut responses) = tokio::join!(own, others);
+        let (local, mut responses) = tokio::join!(local, others);
         let id = self.broker.id();
-        responses.answered.insert(0, (id, own?));
+        responses.succeeded.insert(0, (id, local?));
         let (mut tier, mut reported) = (None, HashMap::new());
-        for (broker, response) in responses.answered {
+        for (broker, response) in responses.succeeded {
             tier = tier.into_iter().chain(response.tier).reduce(merge);
             let key = |it: &v1::PartitionTierStatus| (broker, it.topic.clone(), it.partition);
             reported.extend(response.partitions.into_iter().map(|it| (key(&it), it)));
@@ -56,7 +56,7 @@ impl Service {
         for topic in visible {
             let tiering = tier.is_some() && self.broker.effective(topic).tiering;
             for (index, partition) in (0..).zip(&topic.partitions) {
-                let of =
+                let report_of =
                     |leader: BrokerId| reported.remove(&(leader, topic.name.to_string(), index));
                 let unreported = || v1::PartitionTierStatus {
                     topic: topic.name.to_string(),
@@ -65,7 +65,12 @@ impl Service {
                     unreported: true,
                     ..Default::default()
                 };
-                partitions.push(partition.leader.and_then(of).unwrap_or_else(unreported));
+                partitions.push(
+                    partition
+                        .leader
+                        .and_then(report_of)
+                        .unwrap_or_else(unreported),
+                );
             }
         }
         if let Some(tier) = &mut tier {
@@ -74,11 +79,11 @@ impl Service {
         Ok(v1::GetTierStatusResponse {
             tier,
             partitions,
-            unanswered: responses.unanswered,
+            unanswered: responses.failed,
         })
     }
 
-    async fn own_tier_status(
+    async fn local_tier_status(
         &self,
         principal: &Principal,
         topics: &[String],
@@ -96,40 +101,40 @@ impl Service {
 
     fn tier_info(&self, partitions: &[v1::PartitionTierStatus]) -> Option<v1::TierInfo> {
         let tier = self.broker.tier().ok()?;
-        let facts = tier.state.facts();
-        let stopped = match (&facts.fenced_by, facts.superseded, &facts.unusable) {
+        let state = tier.state.status();
+        let stopped = match (&state.fenced_by, state.superseded, &state.unusable) {
             (Some(by), _, _) => Some(format!("cluster {by} has adopted the objects")),
             (_, true, _) => Some("another process has taken over the objects".to_owned()),
             (_, _, unusable) => unusable.clone(),
         };
-        let own = self.broker.id();
-        let stopped = stopped.map(|why| format!("broker {own} uploads nothing: {why}"));
-        let (last_error, last_error_time_ms) = facts.last_error.unzip();
+        let own_id = self.broker.id();
+        let stopped = stopped.map(|cause| format!("broker {own_id} uploads nothing: {cause}"));
+        let (last_error, last_error_time_ms) = state.last_error.unzip();
         // The uploader's own count lags, and freezes once uploads have stopped.
         let backlog_bytes = partitions.iter().map(|it| it.backlog_bytes).sum();
         Some(v1::TierInfo {
             url: tier.url.clone(),
-            reachable: facts.failing_since_ms.is_none(),
+            reachable: state.failing_since_ms.is_none(),
             last_error: last_error.unwrap_or_default(),
             last_error_time_ms,
-            last_success_time_ms: facts.last_success_ms,
-            upload_backlog_bytes: (facts.backlog_bytes as i64).max(backlog_bytes),
+            last_success_time_ms: state.last_success_ms,
+            upload_backlog_bytes: (state.backlog_bytes as i64).max(backlog_bytes),
             tiered_bytes: partitions.iter().map(|it| it.tiered_bytes).sum(),
-            garbage_objects: facts.garbage_objects as i64,
+            garbage_objects: state.garbage_objects as i64,
             uploads_stopped: stopped.unwrap_or_default(),
         })
     }
 }
 
 /// Sums the counts. State and times come from the less healthy broker.
-fn merge(one: v1::TierInfo, other: v1::TierInfo) -> v1::TierInfo {
-    let last_success_time_ms = one.last_success_time_ms.max(other.last_success_time_ms);
-    let stopped = [&one.uploads_stopped, &other.uploads_stopped].map(String::as_str);
+fn merge(first: v1::TierInfo, second: v1::TierInfo) -> v1::TierInfo {
+    let last_success_time_ms = first.last_success_time_ms.max(second.last_success_time_ms);
+    let stopped = [&first.uploads_stopped, &second.uploads_stopped].map(String::as_str);
     let stopped: Vec<_> = stopped.into_iter().filter(|it| !it.is_empty()).collect();
     let uploads_stopped = stopped.join("; ");
-    let upload_backlog_bytes = one.upload_backlog_bytes + other.upload_backlog_bytes;
-    let garbage_objects = one.garbage_objects + other.garbage_objects;
-    let worse = std::cmp::max_by_key(other, one, |it| (!it.reachable, it.last_error_time_ms));
+    let upload_backlog_bytes = first.upload_backlog_bytes + second.upload_backlog_bytes;
+    let garbage_objects = first.garbage_objects + second.garbage_objects;
+    let worse = std::cmp::max_by_key(second, first, |it| (!it.reachable, it.last_error_time_ms));
     v1::TierInfo {
         last_success_time_ms: match worse.reachable {
             true => last_success_time_ms,
@@ -148,11 +153,11 @@ fn partition(status: &PartitionTier, wall_ms: i64) -> v1::PartitionTierStatus {
         .head
         .map_or(Offset::ZERO, |head| head.end)
         .max(view.log_start);
-    let waiting = view
+    let backlog = view
         .sealed
         .iter()
         .filter(|segment| status.tiering && segment.end_offset > end);
-    let oldest_ms = waiting
+    let oldest_ms = backlog
         .clone()
         .next()
         .and_then(|segment| segment.latest_append_ms);
@@ -174,8 +179,8 @@ fn partition(status: &PartitionTier, wall_ms: i64) -> v1::PartitionTierStatus {
         tiered_bytes: tiered_bytes as i64,
         tiered_segments: tiered_segments as i64,
         uploading_segments: status.uploading as i32,
-        backlog_segments: waiting.clone().count() as i32,
-        backlog_bytes: waiting.map(|segment| segment.size_bytes as i64).sum(),
+        backlog_segments: backlog.clone().count() as i32,
+        backlog_bytes: backlog.map(|segment| segment.size_bytes as i64).sum(),
         backlog_age_ms: oldest_ms.map(|ms| wall_ms.saturating_sub(ms).max(0)),
         last_error: status.error.clone().unwrap_or_default(),
         unreported: false,

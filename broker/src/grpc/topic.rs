@@ -21,15 +21,18 @@ use crate::peer::fan_out::report_timeout;
 
 impl Service {
     /// Fills in the partitions that other brokers lead. Returns the leaders that did not respond.
-    async fn ask_leaders(
+    async fn query_leaders(
         &self,
         topic: &Topic,
         timeout: Duration,
         partitions: &mut [v1::Partition],
     ) -> Vec<v1::UnansweredBroker> {
-        let own = Some(self.broker.id());
+        let own_id = Some(self.broker.id());
         let leaders = topic.partitions.iter().map(|partition| partition.leader);
-        let others: BTreeSet<_> = leaders.filter(|leader| *leader != own).flatten().collect();
+        let others: BTreeSet<_> = leaders
+            .filter(|leader| *leader != own_id)
+            .flatten()
+            .collect();
         let request = v1::ListPartitionsRequest {
             topic: topic.name.to_string(),
         };
@@ -43,19 +46,19 @@ impl Service {
             .remote()
             .fan_out(others, timeout, request, call)
             .await;
-        for (broker, response) in responses.answered {
-            for theirs in response.partitions {
-                let index = usize::try_from(theirs.partition).unwrap_or(usize::MAX);
+        for (broker, response) in responses.succeeded {
+            for reported in response.partitions {
+                let index = usize::try_from(reported.partition).unwrap_or(usize::MAX);
                 // Ignore reports from a deposed leader that does not know it yet.
-                if let Some(known) = partitions.get_mut(index)
-                    && theirs.leader == broker.0 as i32
-                    && theirs.leader_epoch >= known.leader_epoch
+                if let Some(current) = partitions.get_mut(index)
+                    && reported.leader == broker.0 as i32
+                    && reported.leader_epoch >= current.leader_epoch
                 {
-                    *known = theirs;
+                    *current = reported;
                 }
             }
         }
-        responses.unanswered
+        responses.failed
     }
 }
 
@@ -67,7 +70,7 @@ impl TopicService for Service {
     ) -> Result<Response<v1::CreateTopicResponse>, Status> {
         let principal = self.principal(&request);
         let request = request.into_inner();
-        let plan = plan(request.topic)?;
+        let plan = parse_plan(request.topic)?;
         let topic = self
             .broker
             .create_topic(&principal, plan, request.validate_only)
@@ -104,10 +107,10 @@ impl TopicService for Service {
         let mut topics = self
             .broker
             .list_topics(&principal, &namespace, &page_token, size + 1);
-        let more = topics.len() > size;
+        let has_more = topics.len() > size;
         topics.truncate(size);
         let next_page_token = match topics.last() {
-            Some(last) if more => last.name.to_string(),
+            Some(last) if has_more => last.name.to_string(),
             _ => String::new(),
         };
         let topics = topics
@@ -130,7 +133,7 @@ impl TopicService for Service {
             .update_mask
             .map(|mask| mask.paths)
             .unwrap_or_default();
-        let change = change(request.topic, &paths)?;
+        let change = parse_change(request.topic, &paths)?;
         let edit = |topic: &Topic| Ok(without_unchanged(change.clone(), &paths, topic));
         let topic = self
             .broker
@@ -164,7 +167,7 @@ impl TopicService for Service {
         let mut partitions: Vec<_> = (0..topic.partitions.len()).map(partition).collect();
         let unanswered = match principal.is_direct() {
             true => Vec::new(),
-            false => self.ask_leaders(&topic, timeout, &mut partitions).await,
+            false => self.query_leaders(&topic, timeout, &mut partitions).await,
         };
         Ok(Response::new(v1::ListPartitionsResponse {
             partitions,
@@ -179,26 +182,23 @@ impl TopicService for Service {
         let principal = self.principal(&request);
         let v1::ListOffsetsRequest { topic, partitions } = request.into_inner();
         convert::check_count("partitions", partitions.len())?;
-        let indexes: Vec<i32> = partitions
-            .iter()
-            .map(|question| question.partition)
-            .collect();
-        let question = |question: v1::ListOffsetsPartition| {
-            let position = convert::position(question.position)?;
-            let index = question.partition;
+        let indexes: Vec<i32> = partitions.iter().map(|query| query.partition).collect();
+        let query = |query: v1::ListOffsetsPartition| {
+            let position = convert::position(query.position)?;
+            let index = query.partition;
             Ok((
                 self.broker
-                    .way(&principal, Action::Describe, &topic, index)?,
+                    .authorized_route(&principal, Action::Describe, &topic, index)?,
                 position,
             ))
         };
         self.broker.get_topic(&principal, &topic)?;
         let resolved = self
             .broker
-            .resolve(partitions.into_iter().map(question).collect())
+            .resolve(partitions.into_iter().map(query).collect())
             .await;
-        let answer = |(resolved, partition): (Result<_, BrokerError>, i32)| match resolved {
-            Ok(crate::partition::read::Resolved {
+        let to_wire = |(resolved, partition): (Result<_, BrokerError>, i32)| match resolved {
+            Ok(crate::partition::read::ResolvedPosition {
                 offset,
                 timestamp_ms,
                 bounds,
@@ -218,7 +218,7 @@ impl TopicService for Service {
                 ..Default::default()
             },
         };
-        let offsets = resolved.into_iter().zip(indexes).map(answer).collect();
+        let offsets = resolved.into_iter().zip(indexes).map(to_wire).collect();
         Ok(Response::new(v1::ListOffsetsResponse { offsets }))
     }
 
@@ -230,13 +230,13 @@ impl TopicService for Service {
         let v1::DeleteRecordsRequest { topic, partitions } = request.into_inner();
         convert::check_count("partitions", partitions.len())?;
         self.broker.get_topic(&principal, &topic)?;
-        let mut answers = Vec::with_capacity(partitions.len());
+        let mut responses = Vec::with_capacity(partitions.len());
         for v1::DeleteRecordsPartition {
             partition,
             before_offset,
         } in partitions
         {
-            let deleted = match before(before_offset) {
+            let deleted = match parse_before_offset(before_offset) {
                 Ok(before) => {
                     self.broker
                         .delete_records(&principal, &topic, partition, before)
@@ -244,7 +244,7 @@ impl TopicService for Service {
                 }
                 Err(error) => Err(error),
             };
-            answers.push(match deleted {
+            responses.push(match deleted {
                 Ok(start) => v1::DeletedRecords {
                     partition,
                     log_start_offset: start.to_i64(),
@@ -258,7 +258,7 @@ impl TopicService for Service {
             });
         }
         Ok(Response::new(v1::DeleteRecordsResponse {
-            partitions: answers,
+            partitions: responses,
         }))
     }
 }
@@ -276,7 +276,7 @@ fn check_page_token(token: &str) -> Result<(), BrokerError> {
     }
 }
 
-fn before(offset: i64) -> Result<Option<Offset>, BrokerError> {
+fn parse_before_offset(offset: i64) -> Result<Option<Offset>, BrokerError> {
     match (offset, Offset::from_i64(offset)) {
         (-1, _) => Ok(None),
         (_, Some(offset)) => Ok(Some(offset)),
@@ -287,7 +287,7 @@ fn before(offset: i64) -> Result<Option<Offset>, BrokerError> {
     }
 }
 
-fn plan(topic: Option<v1::Topic>) -> Result<TopicPlan, BrokerError> {
+fn parse_plan(topic: Option<v1::Topic>) -> Result<TopicPlan, BrokerError> {
     let Some(topic) = topic else {
         return Err(BrokerError::invalid("topic", "required"));
     };
@@ -297,23 +297,23 @@ fn plan(topic: Option<v1::Topic>) -> Result<TopicPlan, BrokerError> {
         (topic.revision != 0, "topic.revision"),
         (topic.create_time_ms != 0, "topic.create_time_ms"),
     ];
-    if let Some((_, field)) = set_by_cluster.into_iter().find(|(given, _)| *given) {
+    if let Some((_, field)) = set_by_cluster.into_iter().find(|(is_set, _)| *is_set) {
         return Err(BrokerError::invalid(
             field,
             "set by the cluster; leave it out",
         ));
     }
     Ok(TopicPlan {
-        partitions: count("topic.partitions", topic.partitions)?,
-        replication_factor: count("topic.replication_factor", topic.replication_factor)?,
+        partitions: parse_count("topic.partitions", topic.partitions)?,
+        replication_factor: parse_count("topic.replication_factor", topic.replication_factor)?,
         assignments: Vec::new(),
-        config: config(topic.config.unwrap_or_default())?,
+        config: parse_config(topic.config.unwrap_or_default())?,
         name: topic.name,
     })
 }
 
 /// Parses a count; 0 means unset.
-fn count(field: &str, value: i32) -> Result<Option<u32>, BrokerError> {
+fn parse_count(field: &str, value: i32) -> Result<Option<u32>, BrokerError> {
     match u32::try_from(value) {
         Ok(0) => Ok(None),
         Ok(value) => Ok(Some(value)),
@@ -321,12 +321,12 @@ fn count(field: &str, value: i32) -> Result<Option<u32>, BrokerError> {
     }
 }
 
-fn change(topic: Option<v1::Topic>, paths: &[String]) -> Result<TopicChange, BrokerError> {
+fn parse_change(topic: Option<v1::Topic>, paths: &[String]) -> Result<TopicChange, BrokerError> {
     let Some(topic) = topic else {
         return Err(BrokerError::invalid("topic", "required"));
     };
-    let partitions = count("topic.partitions", topic.partitions)?;
-    let replication_factor = count("topic.replication_factor", topic.replication_factor)?;
+    let partitions = parse_count("topic.partitions", topic.partitions)?;
+    let replication_factor = parse_count("topic.replication_factor", topic.replication_factor)?;
     let named = |path: &str| paths.is_empty() || paths.iter().any(|named| named == path);
     let is_known = |path: &&String| {
         let settings = TOPIC_SETTINGS.iter().map(|setting| setting.path);
@@ -343,7 +343,7 @@ fn change(topic: Option<v1::Topic>, paths: &[String]) -> Result<TopicChange, Bro
         );
         return Err(BrokerError::invalid("update_mask", message));
     }
-    let config = config(topic.config.unwrap_or_default())?;
+    let config = parse_config(topic.config.unwrap_or_default())?;
     let changes = |setting: &&Setting| {
         if paths.is_empty() {
             config.get(setting).is_some()
@@ -376,12 +376,12 @@ fn without_unchanged(mut change: TopicChange, paths: &[String], topic: &Topic) -
     change
 }
 
-fn config(given: v1::TopicConfig) -> Result<TopicConfig, BrokerError> {
+fn parse_config(wire: v1::TopicConfig) -> Result<TopicConfig, BrokerError> {
     let mut config = TopicConfig::default();
     for setting in TOPIC_SETTINGS {
         // In the API's enums, 0 means unspecified.
-        let is_said = |number: &i64| *number != 0 || !matches!(setting.form, Form::Choice(_));
-        if let Some(number) = given.get(setting).filter(is_said) {
+        let is_specified = |number: &i64| *number != 0 || !matches!(setting.form, Form::Choice(_));
+        if let Some(number) = wire.get(setting).filter(is_specified) {
             let set = config.set(setting, number);
             set.map_err(|error| {
                 let message = format!("{number} is out of range; {}", error.allowed);
@@ -430,7 +430,7 @@ fn partition_to_wire(broker: &Broker, topic: &Topic, index: usize) -> v1::Partit
     };
     if let Some(published) = broker.published(topic, index) {
         // A leader that does not serve yet does not know its high watermark.
-        wire.unreported = published.leads.is_some() && published.leader_epoch.is_none();
+        wire.unreported = published.leading_epoch.is_some() && published.leader_epoch.is_none();
         wire.log_start_offset = published.view.log_start().to_i64();
         wire.high_watermark = published.high_watermark.to_i64();
         wire.log_end_offset = published.view.end().to_i64();

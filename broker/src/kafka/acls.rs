@@ -37,7 +37,7 @@ pub(super) fn cluster_operations(caller: &Caller) -> i32 {
 
 /// The operations that the caller may perform on a topic, which need not exist.
 pub(super) fn topic_operations(caller: &Caller, name: &str) -> i32 {
-    let name = names::meant(caller, &caller.broker.image(), name);
+    let name = names::from_kafka(caller, &caller.broker.image(), name);
     // Kafka reports operations for invalid names too. For those, use the permissions on the
     // cluster.
     let resource = name.as_ref().map_or(Resource::Cluster, Resource::Topic);

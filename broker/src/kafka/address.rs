@@ -17,14 +17,14 @@ impl Address {
     ///
     /// Over loopback, that same address is advertised. An unmodified client then works through
     /// `kubectl port-forward`, which connects to localhost inside the pod.
-    pub(super) fn for_client(listen: &Listen, dialled: SocketAddr) -> Address {
-        if let Some(address) = listen.kafka_advertised.as_deref().and_then(Address::read) {
+    pub(super) fn for_client(listen: &Listen, local_address: SocketAddr) -> Address {
+        if let Some(address) = listen.kafka_advertised.as_deref().and_then(Address::parse) {
             return address;
         }
-        let (ip, port) = (dialled.ip().to_canonical(), dialled.port());
-        let named = listen.advertised.as_deref().and_then(Address::read);
-        let host = match named.filter(|_| !ip.is_loopback()) {
-            Some(named) => named.host,
+        let (ip, port) = (local_address.ip().to_canonical(), local_address.port());
+        let advertised = listen.advertised.as_deref().and_then(Address::parse);
+        let host = match advertised.filter(|_| !ip.is_loopback()) {
+            Some(advertised) => advertised.host,
             None => ip.to_string(),
         };
         Address { host, port }
@@ -33,13 +33,17 @@ impl Address {
     /// Whether to serve the client in proxy mode, advertising only this address for the whole
     /// cluster. By default that applies to a loopback connection to a broker whose registered
     /// address is not loopback: such a client has no port forward to each broker.
-    pub(super) fn is_door(listen: &Listen, dialled: SocketAddr, registered: Option<&str>) -> bool {
-        let others_dial = || registered.and_then(Address::read);
+    pub(super) fn is_proxy(
+        listen: &Listen,
+        local_address: SocketAddr,
+        registered: Option<&str>,
+    ) -> bool {
+        let registered_address = || registered.and_then(Address::parse);
         match listen.kafka_brokers {
             Some(brokers) => brokers == KafkaBrokers::One,
             None => {
-                let is_loopback = dialled.ip().to_canonical().is_loopback();
-                is_loopback && others_dial().is_some_and(|address| !address.is_loopback())
+                let is_loopback = local_address.ip().to_canonical().is_loopback();
+                is_loopback && registered_address().is_some_and(|address| !address.is_loopback())
             }
         }
     }
@@ -50,7 +54,7 @@ impl Address {
     }
 
     /// Parses `host:port`, with an IPv6 address in brackets.
-    pub(super) fn read(text: &str) -> Option<Address> {
+    pub(super) fn parse(text: &str) -> Option<Address> {
         let (host, port) = text.rsplit_once(':')?;
         let host = host.trim_start_matches('[').trim_end_matches(']');
         Some(Address {
@@ -66,42 +70,46 @@ mod tests {
 
     use super::*;
 
-    fn told(settings: &[(&str, &str)], dialled: &str) -> String {
+    fn advertised(settings: &[(&str, &str)], local_address: &str) -> String {
         let mut all = vec![("data_dir", "/x")];
         all.extend(settings);
         let listen = Settings::embedded(&all).unwrap().listen;
-        let Address { host, port } = Address::for_client(&listen, dialled.parse().unwrap());
+        let Address { host, port } = Address::for_client(&listen, local_address.parse().unwrap());
         format!("{host} {port}")
     }
 
     #[test]
-    fn a_client_is_told_what_it_can_dial() {
+    fn a_client_is_advertised_an_address_it_can_reach() {
         let pod = [("listen.advertised", "demo-0.demo:7650")];
-        assert_eq!(told(&[], "127.0.0.1:9092"), "127.0.0.1 9092");
-        assert_eq!(told(&[], "10.0.0.7:9092"), "10.0.0.7 9092");
-        assert_eq!(told(&[], "[::ffff:127.0.0.1]:9092"), "127.0.0.1 9092");
-        assert_eq!(told(&pod, "10.0.0.7:9092"), "demo-0.demo 9092");
-        assert_eq!(told(&pod, "127.0.0.1:9092"), "127.0.0.1 9092", "forwarded");
-        let is_door = |settings: &[(&str, &str)], dialled: &str, registered| {
+        assert_eq!(advertised(&[], "127.0.0.1:9092"), "127.0.0.1 9092");
+        assert_eq!(advertised(&[], "10.0.0.7:9092"), "10.0.0.7 9092");
+        assert_eq!(advertised(&[], "[::ffff:127.0.0.1]:9092"), "127.0.0.1 9092");
+        assert_eq!(advertised(&pod, "10.0.0.7:9092"), "demo-0.demo 9092");
+        assert_eq!(
+            advertised(&pod, "127.0.0.1:9092"),
+            "127.0.0.1 9092",
+            "forwarded"
+        );
+        let is_proxy = |settings: &[(&str, &str)], local_address: &str, registered| {
             let all = [&[("data_dir", "/x")], settings].concat();
             let listen = Settings::embedded(&all).unwrap().listen;
-            Address::is_door(&listen, dialled.parse().unwrap(), registered)
+            Address::is_proxy(&listen, local_address.parse().unwrap(), registered)
         };
         let inside = Some("demo-0.demo:9092");
-        assert!(is_door(&[], "127.0.0.1:9092", inside));
-        assert!(!is_door(&[], "10.0.0.7:9092", inside));
-        assert!(!is_door(&[], "127.0.0.1:9092", Some("localhost:9093")));
-        assert!(is_door(
+        assert!(is_proxy(&[], "127.0.0.1:9092", inside));
+        assert!(!is_proxy(&[], "10.0.0.7:9092", inside));
+        assert!(!is_proxy(&[], "127.0.0.1:9092", Some("localhost:9093")));
+        assert!(is_proxy(
             &[("listen.kafka_brokers", "one")],
             "10.0.0.7:9092",
             inside
         ));
-        assert!(!is_door(
+        assert!(!is_proxy(
             &[("listen.kafka_brokers", "all")],
             "127.0.0.1:9092",
             inside
         ));
         let outside = [("listen.kafka_advertised", "[2001:db8::1]:19092")];
-        assert_eq!(told(&outside, "127.0.0.1:9092"), "2001:db8::1 19092");
+        assert_eq!(advertised(&outside, "127.0.0.1:9092"), "2001:db8::1 19092");
     }
 }

@@ -16,7 +16,7 @@ use headwater_kafka::messages::{
     CreatePartitionsRequest, CreatePartitionsResponse, CreateTopicsRequest, CreateTopicsResponse,
 };
 
-use super::error::{told, told_or_unknown};
+use super::error::{to_failure, to_failure_or_unknown_topic};
 use super::{Caller, assignments, configs, distinct, names, repeated, settings};
 use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
@@ -27,11 +27,11 @@ pub(super) async fn create(caller: &Caller, request: CreateTopicsRequest) -> Cre
     let mut topics = Vec::new();
     let repeated = repeated(request.topics.iter().map(|topic| topic.name.clone()));
     let similar = similar_names(caller);
-    for asked in distinct(request.topics, |topic| topic.name.clone()) {
-        let name = asked.name.clone();
+    for requested in distinct(request.topics, |topic| topic.name.clone()) {
+        let name = requested.name.clone();
         let created = match repeated.contains(&name) {
             true => Err(repeated_name(&name)),
-            false => create_one(caller, asked, &similar, request.validate_only).await,
+            false => create_one(caller, requested, &similar, request.validate_only).await,
         };
         topics.push(match created {
             Ok(topic) => {
@@ -53,7 +53,7 @@ pub(super) async fn create(caller: &Caller, request: CreateTopicsRequest) -> Cre
                 }
             }
             Err(error) => {
-                let (error_code, error_message) = told(caller, &error);
+                let (error_code, error_message) = to_failure(caller, &error);
                 CreatableTopicResult {
                     name,
                     error_code,
@@ -81,26 +81,26 @@ fn repeated_name(name: &Str) -> BrokerError {
 /// Such names collide in Kafka's metrics.
 fn similar_names(caller: &Caller) -> HashMap<String, TopicName> {
     let image = caller.broker.image();
-    let shown = image
+    let kafka_name = image
         .topics()
-        .map(|it| (names::shown(caller, &it.name), &it.name));
-    let ambiguous = shown.filter(|(shown, _)| shown.contains(['.', '_']));
+        .map(|it| (names::to_kafka(caller, &it.name), &it.name));
+    let ambiguous = kafka_name.filter(|(kafka_name, _)| kafka_name.contains(['.', '_']));
     ambiguous
-        .map(|(shown, name)| (shown.replace('.', "_"), name.clone()))
+        .map(|(kafka_name, name)| (kafka_name.replace('.', "_"), name.clone()))
         .collect()
 }
 
 fn new_name(
     caller: &Caller,
-    given: &str,
+    kafka_name: &str,
     similar: &HashMap<String, TopicName>,
 ) -> Result<TopicName, BrokerError> {
-    if given == names::METADATA_TOPIC {
-        let message = format!("{given} is reserved for the metadata log; choose another name");
+    if kafka_name == names::METADATA_TOPIC {
+        let message = format!("{kafka_name} is reserved for the metadata log; choose another name");
         return Err(BrokerError::invalid("name", message));
     }
     let (broker, image) = (&caller.broker, caller.broker.image());
-    let name = names::meant(caller, &image, given)?;
+    let name = names::from_kafka(caller, &image, kafka_name)?;
     broker.authorize(
         &caller.principal,
         Action::Administer,
@@ -110,12 +110,12 @@ fn new_name(
         return Err(Rejected::TopicExists { name, id: topic.id }.into());
     }
     match similar
-        .get(&given.replace('.', "_"))
+        .get(&kafka_name.replace('.', "_"))
         .filter(|other| **other != name)
     {
         Some(other) => Err(BrokerError::SimilarTopicName {
-            name: given.to_owned(),
-            other: names::shown(caller, other),
+            name: kafka_name.to_owned(),
+            other: names::to_kafka(caller, other),
         }),
         None => Ok(name),
     }
@@ -123,25 +123,25 @@ fn new_name(
 
 async fn create_one(
     caller: &Caller,
-    asked: CreatableTopic,
+    requested: CreatableTopic,
     similar: &HashMap<String, TopicName>,
     validate_only: bool,
 ) -> Result<Topic, BrokerError> {
-    let name = new_name(caller, &asked.name, similar)?.to_string();
-    let given = asked.configs.iter();
-    let given = given.map(|config| (&*config.name, config.value.as_deref()));
+    let name = new_name(caller, &requested.name, similar)?.to_string();
+    let configs = requested.configs.iter();
+    let configs = configs.map(|config| (&*config.name, config.value.as_deref()));
     let mut plan = TopicPlan {
         name,
         partitions: None,
         replication_factor: None,
         assignments: Vec::new(),
-        config: settings::read(caller, given)?,
+        config: settings::parse(caller, configs)?,
     };
-    if asked.assignments.is_empty() {
-        plan.replication_factor = count("replication_factor", asked.replication_factor.into())?;
-        plan.partitions = count("num_partitions", asked.num_partitions)?;
-    } else if (asked.num_partitions, asked.replication_factor) == (-1, -1) {
-        let lists = assignments::by_index(&asked.assignments)?;
+    if requested.assignments.is_empty() {
+        plan.replication_factor = count("replication_factor", requested.replication_factor.into())?;
+        plan.partitions = count("num_partitions", requested.num_partitions)?;
+    } else if (requested.num_partitions, requested.replication_factor) == (-1, -1) {
+        let lists = assignments::by_index(&requested.assignments)?;
         plan.partitions = Some(lists.len() as u32);
         plan.assignments = assignments::of_new_partitions(caller, &lists)?.unwrap_or_default();
     } else {
@@ -169,23 +169,23 @@ fn count(field: &str, number: i32) -> Result<Option<u32>, BrokerError> {
 }
 
 /// Adds partitions to topics.
-pub(super) async fn grow(
+pub(super) async fn create_partitions(
     caller: &Caller,
     request: CreatePartitionsRequest,
 ) -> CreatePartitionsResponse {
     let mut results = Vec::new();
     let repeated = repeated(request.topics.iter().map(|topic| topic.name.clone()));
-    for asked in distinct(request.topics, |topic| topic.name.clone()) {
-        let grown = match repeated.contains(&asked.name) {
-            true => Err(repeated_name(&asked.name)),
-            false => grow_one(caller, &asked, request.validate_only).await,
+    for requested in distinct(request.topics, |topic| topic.name.clone()) {
+        let grown = match repeated.contains(&requested.name) {
+            true => Err(repeated_name(&requested.name)),
+            false => add_partitions(caller, &requested, request.validate_only).await,
         };
         let (error_code, error_message) = match &grown {
             Ok(()) => (0, None),
-            Err(error) => told_or_unknown(caller, error),
+            Err(error) => to_failure_or_unknown_topic(caller, error),
         };
         results.push(CreatePartitionsTopicResult {
-            name: asked.name,
+            name: requested.name,
             error_code,
             error_message,
         });
@@ -196,18 +196,18 @@ pub(super) async fn grow(
     }
 }
 
-async fn grow_one(
+async fn add_partitions(
     caller: &Caller,
-    asked: &CreatePartitionsTopic,
+    requested: &CreatePartitionsTopic,
     validate_only: bool,
 ) -> Result<(), BrokerError> {
     let (broker, image) = (&caller.broker, caller.broker.image());
-    let topic = names::topic(caller, &image, Action::Administer, &asked.name)?;
-    let count = u32::try_from(asked.count).unwrap_or(0);
+    let topic = names::topic(caller, &image, Action::Administer, &requested.name)?;
+    let count = u32::try_from(requested.count).unwrap_or(0);
     // A count that adds no partitions is reported before any error in the assignments.
-    let assignments = match &asked.assignments {
-        Some(given) if count as usize > topic.partitions.len() => {
-            let lists: Vec<_> = given.iter().map(|it| it.broker_ids.as_slice()).collect();
+    let assignments = match &requested.assignments {
+        Some(assigned) if count as usize > topic.partitions.len() => {
+            let lists: Vec<_> = assigned.iter().map(|it| it.broker_ids.as_slice()).collect();
             assignments::of_new_partitions(caller, &lists)?
         }
         _ => None,

@@ -11,7 +11,7 @@ use headwater_kafka::messages::{
 use headwater_settings::TOPIC_SETTINGS;
 
 use super::configs::ConfigResource;
-use super::error::told;
+use super::error::to_failure;
 use super::settings::{self, Operation};
 use super::{Caller, names};
 use crate::auth::{Action, Resource};
@@ -35,7 +35,7 @@ struct Alteration<'a> {
 }
 
 /// Changes only the named settings.
-pub(super) async fn change(
+pub(super) async fn alter_incrementally(
     caller: &Caller,
     request: IncrementalAlterConfigsRequest,
 ) -> IncrementalAlterConfigsResponse {
@@ -111,7 +111,7 @@ async fn alter_all(
             1 => alter(caller, it, validate_only).await,
             _ => Err(BrokerError::invalid("resources", "name each resource once")),
         };
-        results.push(result.map_or_else(|error| told(caller, &error), |()| (0, None)));
+        results.push(result.map_or_else(|error| to_failure(caller, &error), |()| (0, None)));
     }
     results
 }
@@ -156,7 +156,7 @@ async fn alter_topic(
     validate_only: bool,
 ) -> Result<(), BrokerError> {
     let (broker, principal) = (&caller.broker, &caller.principal);
-    let name = names::meant(caller, &broker.image(), name)?;
+    let name = names::from_kafka(caller, &broker.image(), name)?;
     let edit = |topic: &Topic| {
         let native = TOPIC_SETTINGS.iter().map(|setting| setting.name);
         Ok(TopicChange {

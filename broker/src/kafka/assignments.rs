@@ -18,11 +18,11 @@ pub(super) fn replicas(ids: &[i32]) -> Result<Vec<BrokerId>, BrokerError> {
             "name at least one broker for each partition",
         ));
     }
-    let read = |id: &i32| {
+    let parse = |id: &i32| {
         let unknown = |_| BrokerError::invalid("assignments", format!("{id} is not a broker id"));
         u32::try_from(*id).map(BrokerId).map_err(unknown)
     };
-    ids.iter().map(read).collect()
+    ids.iter().map(parse).collect()
 }
 
 /// Parses the replicas of new partitions. `None` leaves placement to the cluster, which also
@@ -32,7 +32,7 @@ pub(super) fn of_new_partitions(
     lists: &[&[i32]],
 ) -> Result<Option<Vec<Vec<BrokerId>>>, BrokerError> {
     let whole_cluster = [caller.node_id()];
-    if caller.sees_one() && !lists.is_empty() && lists.iter().all(|ids| *ids == whole_cluster) {
+    if caller.is_proxied() && !lists.is_empty() && lists.iter().all(|ids| *ids == whole_cluster) {
         return Ok(None);
     }
     let all = lists.iter().map(|ids| replicas(ids));
@@ -40,14 +40,19 @@ pub(super) fn of_new_partitions(
 }
 
 /// Returns a new topic's replica lists in partition order.
-pub(super) fn by_index(given: &[CreatableReplicaAssignment]) -> Result<Vec<&[i32]>, BrokerError> {
-    let mut sorted: Vec<_> = given.iter().collect();
+pub(super) fn by_index(
+    assignments: &[CreatableReplicaAssignment],
+) -> Result<Vec<&[i32]>, BrokerError> {
+    let mut sorted: Vec<_> = assignments.iter().collect();
     sorted.sort_by_key(|assignment| assignment.partition_index);
     if (0..)
         .zip(&sorted)
         .any(|(index, it)| it.partition_index != index)
     {
-        let message = format!("name each partition from 0 to {} once", given.len() - 1);
+        let message = format!(
+            "name each partition from 0 to {} once",
+            assignments.len() - 1
+        );
         return Err(BrokerError::invalid("assignments", message));
     }
     Ok(sorted.iter().map(|it| it.broker_ids.as_slice()).collect())

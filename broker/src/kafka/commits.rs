@@ -32,7 +32,7 @@ use crate::error::BrokerError;
 use crate::partition::read::Position;
 
 /// First OffsetFetch version that queries several groups at once.
-const MANY_SINCE: i16 = 8;
+const MULTI_GROUP_SINCE: i16 = 8;
 /// Earlier OffsetFetch responses have error codes only for partitions.
 const GROUP_ERROR_SINCE: i16 = 2;
 /// Earlier OffsetCommit responses report a missing group as a wrong generation.
@@ -45,38 +45,38 @@ pub(super) async fn commit(
     request: OffsetCommitRequest,
 ) -> OffsetCommitResponse {
     let image = caller.broker.image();
-    let mut judged = Judged::default();
-    for asked in &request.topics {
-        for partition in &asked.partitions {
+    let mut checked = CheckedPartitions::default();
+    for requested in &request.topics {
+        for partition in &requested.partitions {
             let key = partition_key(
                 caller,
                 &image,
                 Action::Consume,
-                &asked.name,
+                &requested.name,
                 partition.partition_index,
             );
-            judged.add(caller, key.map(|key| (key, offset(partition))));
+            checked.add(caller, key.map(|key| (key, offset(partition))));
         }
     }
-    let offsets = std::mem::take(&mut judged.accepted);
+    let offsets = std::mem::take(&mut checked.accepted);
     // Kafka does not call the coordinator if none of the partitions exists.
     let results = match offsets.is_empty() {
         true => Ok(Vec::new()),
         false => store(caller, version, &request, offsets).await,
     };
-    let mut codes = judged.codes(caller, results);
+    let mut codes = checked.codes(caller, results);
     let topics = request.topics.into_iter();
     let topics = topics
-        .filter(|asked| !asked.partitions.is_empty())
-        .map(|asked| {
-            let partitions = asked.partitions.iter();
+        .filter(|requested| !requested.partitions.is_empty())
+        .map(|requested| {
+            let partitions = requested.partitions.iter();
             let partitions = partitions.map(|partition| OffsetCommitResponsePartition {
                 partition_index: partition.partition_index,
                 error_code: codes.next().unwrap_or_default(),
             });
             OffsetCommitResponseTopic {
                 partitions: partitions.collect(),
-                name: asked.name,
+                name: requested.name,
             }
         });
     OffsetCommitResponse {
@@ -122,24 +122,24 @@ async fn store(
 }
 
 /// The partitions of a request, some of which are rejected before the coordinator is called.
-struct Judged<T> {
+struct CheckedPartitions<T> {
     /// An error code for each partition; `None` for those passed to the coordinator.
     codes: Vec<Option<i16>>,
     accepted: Vec<T>,
 }
 
-impl<T> Default for Judged<T> {
-    fn default() -> Judged<T> {
-        Judged {
+impl<T> Default for CheckedPartitions<T> {
+    fn default() -> CheckedPartitions<T> {
+        CheckedPartitions {
             codes: Vec::new(),
             accepted: Vec::new(),
         }
     }
 }
 
-impl<T> Judged<T> {
-    fn add(&mut self, caller: &Caller, read: Result<T, BrokerError>) {
-        self.codes.push(match read {
+impl<T> CheckedPartitions<T> {
+    fn add(&mut self, caller: &Caller, result: Result<T, BrokerError>) {
+        self.codes.push(match result {
             Ok(accepted) => {
                 self.accepted.push(accepted);
                 None
@@ -158,35 +158,35 @@ impl<T> Judged<T> {
         let code = |result: Result<(), Rejection>| {
             result
                 .err()
-                .map_or(0, |refusal| coordinator_code(caller, &refusal.into()))
+                .map_or(0, |rejection| coordinator_code(caller, &rejection.into()))
         };
-        let (results, for_all) = match results {
+        let (results, request_code) = match results {
             Ok(results) => (results.into_iter().map(code).collect(), 0),
             Err(code) => (Vec::new(), code),
         };
         let mut results = results.into_iter();
         let codes = self.codes.into_iter();
-        codes.map(move |code| code.or_else(|| results.next()).unwrap_or(for_all))
+        codes.map(move |code| code.or_else(|| results.next()).unwrap_or(request_code))
     }
 }
 
 /// Deletes offsets. Each partition has its own result.
 pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> OffsetDeleteResponse {
     let image = caller.broker.image();
-    let mut judged = Judged::default();
-    for asked in &request.topics {
-        for partition in &asked.partitions {
+    let mut checked = CheckedPartitions::default();
+    for requested in &request.topics {
+        for partition in &requested.partitions {
             let key = partition_key(
                 caller,
                 &image,
                 Action::Consume,
-                &asked.name,
+                &requested.name,
                 partition.partition_index,
             );
-            judged.add(caller, key);
+            checked.add(caller, key);
         }
     }
-    let partitions = std::mem::take(&mut judged.accepted);
+    let partitions = std::mem::take(&mut checked.accepted);
     let deleted = async {
         let (broker, principal) = (&caller.broker, &caller.principal);
         let group = caller.named_group(&request.group_id)?;
@@ -195,7 +195,7 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
             .await
     };
     let mut codes = match deleted.await {
-        Ok(results) => judged.codes(caller, Ok(results)),
+        Ok(results) => checked.codes(caller, Ok(results)),
         // Clients expect group-level errors only in this field.
         Err(error) => {
             return OffsetDeleteResponse {
@@ -206,16 +206,16 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
     };
     let topics = request.topics.into_iter();
     let topics = topics
-        .filter(|asked| !asked.partitions.is_empty())
-        .map(|asked| {
-            let partitions = asked.partitions.iter();
+        .filter(|requested| !requested.partitions.is_empty())
+        .map(|requested| {
+            let partitions = requested.partitions.iter();
             let partitions = partitions.map(|partition| OffsetDeleteResponsePartition {
                 partition_index: partition.partition_index,
                 error_code: codes.next().unwrap_or_default(),
             });
             OffsetDeleteResponseTopic {
                 partitions: partitions.collect(),
-                name: asked.name,
+                name: requested.name,
             }
         });
     OffsetDeleteResponse {
@@ -230,10 +230,10 @@ pub(super) async fn fetch(
     version: i16,
     request: OffsetFetchRequest,
 ) -> OffsetFetchResponse {
-    if version >= MANY_SINCE {
+    if version >= MULTI_GROUP_SINCE {
         let mut groups = Vec::new();
         for group in distinct(request.groups, |group| group.group_id.clone()) {
-            groups.push(progress(caller, version, group.group_id, group.topics).await);
+            groups.push(fetch_group(caller, version, group.group_id, group.topics).await);
         }
         return OffsetFetchResponse {
             groups,
@@ -247,7 +247,7 @@ pub(super) async fn fetch(
         });
         topics.collect()
     });
-    let progress = progress(caller, version, request.group_id, topics).await;
+    let progress = fetch_group(caller, version, request.group_id, topics).await;
     let topics = progress.topics.into_iter().map(|topic| {
         let partitions = topic.partitions.into_iter();
         let partitions = partitions.map(|partition| OffsetFetchResponsePartition {
@@ -270,7 +270,7 @@ pub(super) async fn fetch(
 }
 
 /// Fetches one group's offsets in the requested partitions, or in all that have an offset.
-async fn progress(
+async fn fetch_group(
     caller: &Caller,
     version: i16,
     group_id: Str,
@@ -286,19 +286,19 @@ async fn progress(
     let key = |topic: &OffsetFetchRequestTopics, index| {
         partition_key(caller, &image, Action::Describe, &topic.name, index).ok()
     };
-    let asked = topics.as_ref().map(|topics| {
+    let requested = topics.as_ref().map(|topics| {
         let keys = topics.iter().flat_map(|topic| {
             let indexes = topic.partition_indexes.iter();
             indexes.filter_map(|index| key(topic, *index))
         });
         keys.collect()
     });
-    let known = async {
+    let committed_offsets = async {
         let group = caller.group(&group_id)?;
         let (broker, principal) = (&caller.broker, &caller.principal);
-        broker.group_offsets(principal, &group, asked).await
+        broker.group_offsets(principal, &group, requested).await
     };
-    let (offsets, error_code) = match known.await {
+    let (offsets, error_code) = match committed_offsets.await {
         Ok(offsets) => (offsets, 0),
         Err(error) if code(&error) == ErrorCode::GroupIdNotFound => (Vec::new(), 0),
         Err(error) if version < GROUP_ERROR_SINCE => (Vec::new(), coordinator_code(caller, &error)),
@@ -310,13 +310,15 @@ async fn progress(
             };
         }
     };
-    let mut known = BTreeMap::new();
+    let mut committed_offsets = BTreeMap::new();
     for (key, progress) in offsets {
         match progress {
-            Progress::Committed(committed) => known.insert(key, committed),
+            Progress::Committed(committed) => committed_offsets.insert(key, committed),
             // Otherwise a consumer that starts at the log end would skip the records written before
             // it discovered the partition.
-            Progress::NewPartition => known.insert(key, log_start(caller, &image, key).await),
+            Progress::NewPartition => {
+                committed_offsets.insert(key, log_start(caller, &image, key).await)
+            }
             Progress::NoOffset => None,
         };
     }
@@ -329,7 +331,7 @@ async fn progress(
                     let key = key(&topic, *index);
                     OffsetFetchResponsePartitions {
                         error_code,
-                        ..place(*index, key.and_then(|key| known.get(&key)))
+                        ..offset_to_wire(*index, key.and_then(|key| committed_offsets.get(&key)))
                     }
                 });
                 OffsetFetchResponseTopics {
@@ -340,11 +342,11 @@ async fn progress(
             .collect(),
         None => {
             let mut topics: BTreeMap<String, Vec<_>> = BTreeMap::new();
-            for (key, committed) in &known {
+            for (key, committed) in &committed_offsets {
                 if let Some(topic) = image.topic_by_id(TopicId(key.topic)) {
-                    let place = place(key.index as i32, Some(committed));
-                    let name = names::shown(caller, &topic.name);
-                    topics.entry(name).or_default().push(place);
+                    let entry = offset_to_wire(key.index as i32, Some(committed));
+                    let name = names::to_kafka(caller, &topic.name);
+                    topics.entry(name).or_default().push(entry);
                 }
             }
             let topics = topics.into_iter();
@@ -369,15 +371,15 @@ async fn log_start(caller: &Caller, image: &Image, key: PartitionKey) -> Committ
     let broker = &caller.broker;
     let start = async {
         let topic = image.topic_by_id(TopicId(key.topic))?;
-        let principal = caller.principal.clone().directly(false);
-        let route = broker.way_of(&principal, topic, key.index as i32).ok()?;
+        let principal = caller.principal.clone().with_direct(false);
+        let route = broker.route_for(&principal, topic, key.index as i32).ok()?;
         broker.resolve_at(&route, Position::Earliest).await.ok()
     };
     CommittedOffset::at(start.await.map_or(Offset::ZERO, |start| start.offset))
 }
 
 /// Converts a committed offset; -1 if there is none.
-fn place(
+fn offset_to_wire(
     partition_index: i32,
     committed: Option<&CommittedOffset>,
 ) -> OffsetFetchResponsePartitions {
@@ -400,7 +402,7 @@ fn partition_key(
     partition: i32,
 ) -> Result<PartitionKey, BrokerError> {
     let (broker, principal) = (&caller.broker, &caller.principal);
-    let topic = names::meant(caller, image, topic)?;
+    let topic = names::from_kafka(caller, image, topic)?;
     broker.partition_key(principal, action, topic.as_str(), partition)
 }
 

@@ -12,7 +12,7 @@ use headwater_kafka::messages::describe_configs::{
 use headwater_kafka::messages::{DescribeConfigsRequest, DescribeConfigsResponse};
 
 pub(super) use self::topic::of_topic;
-use super::error::told;
+use super::error::to_failure;
 use super::{Caller, distinct, names};
 use crate::auth::{Action, Resource};
 use crate::error::BrokerError;
@@ -63,11 +63,11 @@ fn check_type(resource_type: i8) -> Result<(), BrokerError> {
 
 /// Checks that `name` is this broker's id. A broker describes only itself.
 fn check_broker(caller: &Caller, name: &str) -> Result<(), BrokerError> {
-    let own = caller.node_id();
-    if name.parse() == Ok(own) {
+    let own_id = caller.node_id();
+    if name.parse() == Ok(own_id) {
         return Ok(());
     }
-    let message = format!("this is broker {own}; send the request to the broker that it names");
+    let message = format!("this is broker {own_id}; send the request to the broker that it names");
     Err(BrokerError::invalid("resource_name", message))
 }
 
@@ -86,8 +86,8 @@ pub(super) fn describe(
         .try_for_each(|it| check_type(it.resource_type));
     let results = resources.into_iter().map(|resource| {
         let described = match &types {
-            Ok(()) => entries(caller, &resource).map_err(|error| told(caller, &error)),
-            Err(error) => Err(told(caller, error)),
+            Ok(()) => entries(caller, &resource).map_err(|error| to_failure(caller, &error)),
+            Err(error) => Err(to_failure(caller, error)),
         };
         let ((error_code, error_message), mut configs) = match described {
             Ok(configs) => ((0, Some("".into())), configs),

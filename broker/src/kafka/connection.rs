@@ -20,21 +20,21 @@ use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc};
 use tokio::time::timeout;
 
 use super::address::Address;
-use super::answer::{Answer, Pending, Reply};
+use super::reply::{HeldResponse, Pending, Reply};
 use super::{Caller, produce, request};
 use crate::auth::Principal;
 use crate::config::Settings;
 use crate::contact::Contact;
 use crate::facade::Broker;
 use crate::limits::{
-    KAFKA_ANSWERS_WAITING_MAX, KAFKA_FREE_BYTES, KAFKA_IDLE_MAX, KAFKA_ISOLATED_IDLE_MAX,
-    KAFKA_STALL_MAX, REQUEST_BYTES_MAX,
+    KAFKA_IDLE_MAX, KAFKA_ISOLATED_IDLE_MAX, KAFKA_RESPONSES_WAITING_MAX, KAFKA_STALL_MAX,
+    KAFKA_UNRESERVED_BYTES, REQUEST_BYTES_MAX,
 };
 use crate::net::{Connection, KAFKA_LISTENER};
 
 /// An error that makes the broker close a connection.
 #[derive(Debug, thiserror::Error)]
-enum Broken {
+enum ConnectionError {
     #[error(transparent)]
     Connection(#[from] io::Error),
     #[error(transparent)]
@@ -42,7 +42,7 @@ enum Broken {
     #[error(transparent)]
     Request(#[from] RequestError),
     #[error("cannot encode a response: {0}")]
-    Answer(#[from] CodecError),
+    Encode(#[from] CodecError),
     #[error("the rest of a request did not arrive within {} s", .0.as_secs())]
     Stalled(Duration),
     #[error("the client did not read a response within {} s", .0.as_secs())]
@@ -74,37 +74,43 @@ pub(super) async fn serve(
     settings: Arc<Settings>,
     mut connection: Connection,
 ) {
-    let Ok(dialled) = connection.dialled() else {
+    let Ok(local_address) = connection.local_address() else {
         return;
     };
-    let client = connection.address();
-    let cutoff = connection.cutoff.clone();
+    let client = connection.peer_address();
+    let close_handle = connection.close_handle.clone();
     let image = broker.image();
-    let own = image.broker(broker.id());
-    let registered = own.and_then(|own| own.addresses.get(KAFKA_LISTENER));
+    let registration = image.broker(broker.id());
+    let registered =
+        registration.and_then(|registration| registration.addresses.get(KAFKA_LISTENER));
     let listen = &settings.listen;
-    let is_door = Address::is_door(listen, dialled, registered.map(String::as_str));
+    let is_proxy = Address::is_proxy(listen, local_address, registered.map(String::as_str));
     let caller = Caller {
-        address: Address::for_client(listen, dialled),
-        is_door,
-        principal: Principal::anonymous().directly(!is_door),
+        address: Address::for_client(listen, local_address),
+        is_proxy,
+        principal: Principal::anonymous().with_direct(!is_proxy),
         client,
-        cutoff: cutoff.clone(),
+        close_handle: close_handle.clone(),
         pipelines: Arc::default(),
         fetched: Notify::new(),
         broker,
         settings,
     };
     let (read, write) = connection.split();
-    let (answers, waiting) = mpsc::channel(KAFKA_ANSWERS_WAITING_MAX);
-    let talk = async { tokio::try_join!(receive(&caller, read, answers), send(write, waiting)) };
+    let (responses, pending_responses) = mpsc::channel(KAFKA_RESPONSES_WAITING_MAX);
+    let exchange = async {
+        tokio::try_join!(
+            receive(&caller, read, responses),
+            send(write, pending_responses)
+        )
+    };
     let ended = tokio::select! {
-        ended = talk => ended,
-        () = cutoff.wait() => return,
+        ended = exchange => ended,
+        () = close_handle.wait() => return,
         () = idle_while_isolated(&caller) => return,
     };
     match ended {
-        Ok(_) | Err(Broken::Connection(_)) => {}
+        Ok(_) | Err(ConnectionError::Connection(_)) => {}
         Err(broken) => {
             let client = client.map(tracing::field::display);
             tracing::warn!(client, %broken, "closed a Kafka client's connection");
@@ -130,8 +136,8 @@ async fn idle_while_isolated(caller: &Caller) {
 async fn receive(
     caller: &Caller,
     mut read: ReadHalf<'_>,
-    answers: mpsc::Sender<(RequestHeader, Pending)>,
-) -> Result<(), Broken> {
+    responses: mpsc::Sender<(RequestHeader, Pending)>,
+) -> Result<(), ConnectionError> {
     let mut draining = caller.broker.draining();
     loop {
         let frame = tokio::select! {
@@ -145,7 +151,7 @@ async fn receive(
         let (mut header, request) = Request::read(bytes)?;
         let pending: Pending = match request {
             Request::Produce(mut request) => {
-                if frame_bytes > KAFKA_FREE_BYTES {
+                if frame_bytes > KAFKA_UNRESERVED_BYTES {
                     detach(&mut header, &mut request);
                 }
                 let memory = match memory {
@@ -157,18 +163,18 @@ async fn receive(
             request => {
                 // These responses reserve no memory, so wait for an empty queue: they must not pile
                 // up for a client that does not read.
-                let answer = async {
-                    drop(answers.reserve_many(KAFKA_ANSWERS_WAITING_MAX).await);
-                    request::answer(caller, &header, request).await
+                let response = async {
+                    drop(responses.reserve_many(KAFKA_RESPONSES_WAITING_MAX).await);
+                    request::dispatch(caller, &header, request).await
                 };
-                let answer = tokio::select! {
-                    answer = answer => answer,
-                    () = gone(&mut read) => return Ok(()),
+                let response = tokio::select! {
+                    response = response => response,
+                    () = wait_for_close(&mut read) => return Ok(()),
                 };
-                Box::pin(std::future::ready(Reply::Answer(Box::new(answer))))
+                Box::pin(std::future::ready(Reply::Respond(Box::new(response))))
             }
         };
-        if answers.send((header, pending)).await.is_err() {
+        if responses.send((header, pending)).await.is_err() {
             return Ok(());
         }
     }
@@ -183,7 +189,10 @@ fn detach(header: &mut RequestHeader, request: &mut ProduceRequest) {
 }
 
 /// Reads the next request. Returns `None` if the client has disconnected or has been idle too long.
-async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<Frame>, Broken> {
+async fn next_frame(
+    caller: &Caller,
+    read: &mut ReadHalf<'_>,
+) -> Result<Option<Frame>, ConnectionError> {
     let mut head = [0; HEAD_BYTES];
     match timeout(KAFKA_IDLE_MAX, read.read_exact(&mut head)).await {
         Err(_) => return Ok(None),
@@ -191,27 +200,27 @@ async fn next_frame(caller: &Caller, read: &mut ReadHalf<'_>) -> Result<Option<F
         Ok(done) => done?,
     };
     let bytes = frame_bytes(head, caller.settings.memory.kafka_produce_bytes_max())?;
-    let mut frame = BytesMut::with_capacity(bytes.min(KAFKA_FREE_BYTES));
+    let mut frame = BytesMut::with_capacity(bytes.min(KAFKA_UNRESERVED_BYTES));
     frame.extend_from_slice(&head[size_of::<i32>()..]);
     fill(
         &mut *read,
         &mut frame,
-        bytes.min(KAFKA_FREE_BYTES),
+        bytes.min(KAFKA_UNRESERVED_BYTES),
         KAFKA_STALL_MAX,
     )
     .await?;
-    let memory = match bytes > KAFKA_FREE_BYTES {
+    let memory = match bytes > KAFKA_UNRESERVED_BYTES {
         false => None,
         true => {
             let mut memory = caller.broker.reserve_request(bytes).await;
             frame.reserve(bytes - frame.len());
             fill(read, &mut frame, bytes, KAFKA_STALL_MAX).await?;
             if bytes > REQUEST_BYTES_MAX {
-                let all = memory.split(memory.num_permits());
+                let permits = memory.split(memory.num_permits());
                 return Ok(Some(Frame {
                     bytes: Bytes::from_owner(LargeFrame {
                         frame,
-                        _memory: all,
+                        _memory: permits,
                     }),
                     memory: Some(memory),
                 }));
@@ -231,8 +240,8 @@ async fn fill(
     read: impl AsyncRead + Unpin,
     frame: &mut BytesMut,
     bytes: usize,
-    within: Duration,
-) -> Result<(), Broken> {
+    time_limit: Duration,
+) -> Result<(), ConnectionError> {
     let mut rest = read.take((bytes - frame.len()) as u64);
     let filled = async {
         while frame.len() < bytes {
@@ -242,13 +251,13 @@ async fn fill(
         }
         Ok(())
     };
-    let filled = timeout(within, filled).await;
-    Ok(filled.map_err(|_| Broken::Stalled(within))??)
+    let filled = timeout(time_limit, filled).await;
+    Ok(filled.map_err(|_| ConnectionError::Stalled(time_limit))??)
 }
 
 /// Resolves when the client closes the connection. That cannot be detected while unread data is
 /// pending.
-async fn gone(read: &mut ReadHalf<'_>) {
+async fn wait_for_close(read: &mut ReadHalf<'_>) {
     if let Ok(1..) = read.peek(&mut [0]).await {
         std::future::pending().await
     }
@@ -257,18 +266,18 @@ async fn gone(read: &mut ReadHalf<'_>) {
 /// Sends responses in request order.
 async fn send(
     mut write: WriteHalf<'_>,
-    mut waiting: mpsc::Receiver<(RequestHeader, Pending)>,
-) -> Result<(), Broken> {
-    while let Some((header, pending)) = waiting.recv().await {
+    mut pending_responses: mpsc::Receiver<(RequestHeader, Pending)>,
+) -> Result<(), ConnectionError> {
+    while let Some((header, pending)) = pending_responses.recv().await {
         match pending.await {
-            Reply::Answer(answer) => {
-                let Answer { response, memory } = *answer;
+            Reply::Respond(response) => {
+                let HeldResponse { response, memory } = *response;
                 let mut parts: SegmentedBuf<Bytes> = response.write(&header)?.into_iter().collect();
                 let written = timeout(KAFKA_IDLE_MAX, write.write_all_buf(&mut parts)).await;
-                written.map_err(|_| Broken::Unread(KAFKA_IDLE_MAX))??;
+                written.map_err(|_| ConnectionError::Unread(KAFKA_IDLE_MAX))??;
                 drop(memory);
             }
-            Reply::Nothing => {}
+            Reply::NoResponse => {}
             Reply::Close => return Err(io::Error::from(io::ErrorKind::Other).into()),
         }
     }
@@ -280,7 +289,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_request_that_trickles_in_runs_out_of_time() {
+    async fn a_request_that_trickles_in_times_out() {
         let (mut client, server) = tokio::io::duplex(64);
         tokio::spawn(async move {
             while client.write_u8(0).await.is_ok() {
@@ -294,6 +303,9 @@ mod tests {
             Duration::from_millis(200),
         )
         .await;
-        assert!(matches!(filled, Err(Broken::Stalled(_))), "{filled:?}");
+        assert!(
+            matches!(filled, Err(ConnectionError::Stalled(_))),
+            "{filled:?}"
+        );
     }
 }

@@ -10,7 +10,7 @@ use headwater_kafka::messages::{DeleteRecordsRequest, DeleteRecordsResponse};
 use headwater_kafka::{ErrorCode, Str};
 use headwater_record::Offset;
 
-use super::error::told_or_unknown;
+use super::error::to_failure_or_unknown_topic;
 use super::{Caller, names, settings};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -25,8 +25,8 @@ pub(super) async fn delete(
     let mut offsets: BTreeMap<Str, BTreeMap<i32, i64>> = BTreeMap::new();
     for topic in request.topics {
         for partition in topic.partitions {
-            let of_topic = offsets.entry(topic.name.clone()).or_default();
-            of_topic.insert(partition.partition_index, partition.offset);
+            let topic_offsets = offsets.entry(topic.name.clone()).or_default();
+            topic_offsets.insert(partition.partition_index, partition.offset);
         }
     }
     let mut topics = Vec::new();
@@ -56,12 +56,14 @@ async fn delete_one(
     offset: i64,
 ) -> Result<Offset, i16> {
     let (broker, principal, image) = (&caller.broker, &caller.principal, caller.broker.image());
-    let code = |error: BrokerError| told_or_unknown(caller, &error).0;
+    let code = |error: BrokerError| to_failure_or_unknown_topic(caller, &error).0;
     let topic = names::topic(caller, &image, Action::Administer, name).map_err(code)?;
-    broker.way_of(principal, topic, partition).map_err(code)?;
+    broker
+        .route_for(principal, topic, partition)
+        .map_err(code)?;
     // Connect and Streams keep their state in compacted topics.
     let has_no_policy =
-        settings::own(&topic.config, "cleanup.policy").is_some_and(|it| it.is_empty());
+        settings::override_value(&topic.config, "cleanup.policy").is_some_and(|it| it.is_empty());
     if broker.effective(topic).cleanup_policy == CleanupPolicy::Compact && !has_no_policy {
         return Err(ErrorCode::PolicyViolation.into());
     }

@@ -9,7 +9,7 @@ use headwater_kafka::messages::{DeleteTopicsRequest, DeleteTopicsResponse};
 use headwater_kafka::{ErrorCode, Str};
 use uuid::Uuid;
 
-use super::error::{Failure, failure, told_or_unknown};
+use super::error::{Failure, failure, to_failure_or_unknown_topic};
 use super::{Caller, names, repeated};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -33,13 +33,13 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
         .filter(|it| it.1.is_nil() && !repeated.contains(it));
     let named = names.filter_map(|entry| find(caller, &image, entry).ok());
     let named: BTreeSet<Uuid> = named.map(|topic| topic.id.0).collect();
-    let mut answered = BTreeSet::new();
+    let mut handled = BTreeSet::new();
     let mut responses = Vec::new();
     for entry in &entries {
         let (mut name, mut topic_id) = entry.clone();
         let result = if name.is_some() != topic_id.is_nil() {
             Err(invalid("give either a name or a topic id"))
-        } else if !answered.insert(entry) {
+        } else if !handled.insert(entry) {
             continue;
         } else if repeated.contains(entry) {
             Err(invalid("the topic appears more than once; name it once"))
@@ -49,15 +49,15 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
         } else {
             match find(caller, &image, entry) {
                 Ok(topic) => {
-                    let is_twice = name.is_some() && ids.contains(&topic.id.0);
-                    name.get_or_insert_with(|| names::shown(caller, &topic.name).into());
+                    let is_duplicate = name.is_some() && ids.contains(&topic.id.0);
+                    name.get_or_insert_with(|| names::to_kafka(caller, &topic.name).into());
                     topic_id = topic.id.0;
-                    match is_twice {
+                    match is_duplicate {
                         true => Err(invalid("the topic appears by name and by id; give one")),
                         false => delete_one(caller, topic, entry).await,
                     }
                 }
-                Err(error) => Err(report(caller, entry, &error)),
+                Err(error) => Err(entry_failure(caller, entry, &error)),
             }
         };
         let (error_code, error_message) = result.err().unwrap_or_default();
@@ -84,11 +84,13 @@ fn find<'a>(caller: &Caller, image: &'a Image, entry: &Entry) -> Result<&'a Topi
 async fn delete_one(caller: &Caller, topic: &Topic, entry: &Entry) -> Result<(), Failure> {
     let (broker, id) = (&caller.broker, topic.id.to_string());
     let deleted = broker.delete_topic(&caller.principal, topic.name.as_str(), &id);
-    deleted.await.map_err(|error| report(caller, entry, &error))
+    deleted
+        .await
+        .map_err(|error| entry_failure(caller, entry, &error))
 }
 
-fn report(caller: &Caller, (name, _): &Entry, error: &BrokerError) -> Failure {
-    let (code, message) = told_or_unknown(caller, error);
+fn entry_failure(caller: &Caller, (name, _): &Entry, error: &BrokerError) -> Failure {
+    let (code, message) = to_failure_or_unknown_topic(caller, error);
     match name.is_none() && error.reason() == Reason::TopicNotFound {
         true => (ErrorCode::UnknownTopicId.into(), message),
         false => (code, message),

@@ -8,7 +8,7 @@ use headwater_kafka::messages::elect_leaders::{
 use headwater_kafka::messages::{ElectLeadersRequest, ElectLeadersResponse};
 use headwater_kafka::{ErrorCode, Str};
 
-use super::error::{Failure, failure, told};
+use super::error::{Failure, failure, to_failure};
 use super::{Caller, names};
 use crate::auth::{Action, Resource};
 
@@ -48,7 +48,7 @@ fn all_partitions(caller: &Caller, image: &Image) -> Vec<TopicPartitions> {
     let (broker, principal) = (&caller.broker, &caller.principal);
     let is_visible = |topic: &&Topic| broker.may_describe(principal, Resource::Topic(&topic.name));
     let entry = |topic: &Topic| TopicPartitions {
-        topic: names::shown(caller, &topic.name).into(),
+        topic: names::to_kafka(caller, &topic.name).into(),
         partitions: (0..topic.partitions.len() as i32).collect(),
     };
     image.topics().filter(is_visible).map(entry).collect()
@@ -79,12 +79,14 @@ async fn results(
                 .map(|index| names::partition(topic, *index)),
         );
     }
-    let known: Vec<_> = keys.iter().flatten().copied().collect();
+    let valid_keys: Vec<_> = keys.iter().flatten().copied().collect();
     let elections = caller
         .broker
-        .elect_leaders(&caller.principal, kind, &known)
+        .elect_leaders(&caller.principal, kind, &valid_keys)
         .await;
-    let mut elections = elections.map_err(|error| told(caller, &error))?.into_iter();
+    let mut elections = elections
+        .map_err(|error| to_failure(caller, &error))?
+        .into_iter();
     let result = |key: Result<_, Failure>| match key {
         Ok(_) => outcome(kind, elections.next().flatten()),
         Err(failure) => failure,

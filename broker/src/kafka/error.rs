@@ -15,15 +15,15 @@ use crate::facade::Broker;
 pub(super) fn code(error: &BrokerError) -> ErrorCode {
     use ErrorCode as Code;
     if let BrokerError::Batch(error) = error {
-        return of_batch(error);
+        return batch_code(error);
     }
-    if let BrokerError::Group(refusal) = error
-        && let Some(code) = of_group(refusal)
+    if let BrokerError::Group(rejection) = error
+        && let Some(code) = group_code(rejection)
     {
         return code;
     }
     match error.reason() {
-        Reason::InvalidField => of_field(error),
+        Reason::InvalidField => field_code(error),
         Reason::InvalidRequest => Code::InvalidRequest,
         Reason::InvalidName | Reason::TopicNameCollides => Code::InvalidTopicException,
         Reason::InvalidBatch | Reason::ControlBatch => Code::InvalidRecord,
@@ -108,7 +108,7 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
 }
 
 /// Returns Kafka's code for a malformed batch. Clients retry only `CORRUPT_MESSAGE`.
-fn of_batch(error: &RecordError) -> ErrorCode {
+fn batch_code(error: &RecordError) -> ErrorCode {
     match error {
         RecordError::Crc { .. } => ErrorCode::CorruptMessage,
         RecordError::Magic { got } if *got > 2 => ErrorCode::CorruptMessage,
@@ -131,7 +131,7 @@ fn of_batch(error: &RecordError) -> ErrorCode {
 }
 
 /// Kafka has specific codes for some invalid fields.
-fn of_field(error: &BrokerError) -> ErrorCode {
+fn field_code(error: &BrokerError) -> ErrorCode {
     match (error, error.field()) {
         (BrokerError::Metadata(_), Some("partitions")) | (_, Some("num_partitions" | "count")) => {
             ErrorCode::InvalidPartitions
@@ -146,8 +146,8 @@ fn of_field(error: &BrokerError) -> ErrorCode {
 }
 
 /// Returns the group-specific code for a rejection whose reason is shared with other errors.
-fn of_group(refusal: &Rejection) -> Option<ErrorCode> {
-    match refusal {
+fn group_code(rejection: &Rejection) -> Option<ErrorCode> {
+    match rejection {
         Rejection::InvalidTimeout { .. } => Some(ErrorCode::InvalidSessionTimeout),
         Rejection::NoProtocol => Some(ErrorCode::InconsistentGroupProtocol),
         Rejection::TooManyMembers { .. } => Some(ErrorCode::GroupMaxSizeReached),
@@ -166,8 +166,8 @@ pub(super) fn failure(code: ErrorCode, message: impl Into<Str>) -> Failure {
 
 /// Like [`to_failure`], for APIs in which Kafka does not validate topic names: an invalid name is
 /// reported as unknown.
-pub(super) fn told_or_unknown(caller: &Caller, error: &BrokerError) -> Failure {
-    match (error, told(caller, error)) {
+pub(super) fn to_failure_or_unknown_topic(caller: &Caller, error: &BrokerError) -> Failure {
+    match (error, to_failure(caller, error)) {
         (BrokerError::Name { .. }, (_, message)) => {
             (ErrorCode::UnknownTopicOrPartition.into(), message)
         }
@@ -176,8 +176,8 @@ pub(super) fn told_or_unknown(caller: &Caller, error: &BrokerError) -> Failure {
 }
 
 /// Returns an error's code and message, and counts it in the metrics.
-pub(super) fn told(caller: &Caller, error: &BrokerError) -> (i16, Option<Str>) {
-    counted(&caller.broker, error)
+pub(super) fn to_failure(caller: &Caller, error: &BrokerError) -> (i16, Option<Str>) {
+    record_failure(&caller.broker, error)
 }
 
 /// Returns the error code for a request that Kafka sends to a coordinator: a group request or a
@@ -198,7 +198,7 @@ pub(super) fn coordinator_code(caller: &Caller, error: &BrokerError) -> i16 {
 }
 
 /// Like [`to_failure`], for a pending response that has no access to the `Caller`.
-pub(super) fn counted(broker: &Broker, error: &BrokerError) -> (i16, Option<Str>) {
+pub(super) fn record_failure(broker: &Broker, error: &BrokerError) -> (i16, Option<Str>) {
     broker.observe_error(error);
     (code(error).into(), Some(error.message().into()))
 }

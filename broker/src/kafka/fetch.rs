@@ -11,8 +11,8 @@ use headwater_kafka::messages::{FetchRequest, FetchResponse};
 use headwater_kafka::{ErrorCode, Response};
 use headwater_record::LeaderEpoch;
 
-use super::answer::Answer;
-use super::error::told_or_unknown;
+use super::error::to_failure_or_unknown_topic;
+use super::reply::HeldResponse;
 use super::{Caller, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -25,7 +25,7 @@ const FULL_REQUEST_EPOCHS: [i32; 2] = [0, -1];
 const READ_COMMITTED: i8 = 1;
 
 /// Fetches batches, waiting for more if there are too few.
-pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> Answer {
+pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> HeldResponse {
     if !FULL_REQUEST_EPOCHS.contains(&request.session_epoch) {
         let response = FetchResponse {
             error_code: ErrorCode::FetchSessionIdNotFound.into(),
@@ -44,27 +44,27 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> Answer 
         let find = || names::topic(caller, &image, Action::Consume, &topic.topic);
         // Look the topic up once. On failure it is repeated, because each partition needs its own
         // error value.
-        let known = find().ok();
-        entries.extend(topic.partitions.iter().map(|asked| {
-            let topic = known.map_or_else(find, Ok)?;
+        let cached = find().ok();
+        entries.extend(topic.partitions.iter().map(|requested| {
+            let topic = cached.map_or_else(find, Ok)?;
             let (broker, principal) = (&caller.broker, &caller.principal);
-            let partition = broker.way_of(principal, topic, asked.partition)?;
-            Ok(entry(caller, partition, asked))
+            let partition = broker.route_for(principal, topic, requested.partition)?;
+            Ok(entry(caller, partition, requested))
         }));
     }
-    let asked = facade::FetchRequest {
+    let requested = facade::FetchRequest {
         entries,
         bytes_min: usize::try_from(request.min_bytes).unwrap_or_default(),
         bytes_max: usize::try_from(request.max_bytes).unwrap_or_default(),
         wait: Duration::from_millis(u64::try_from(request.max_wait_ms).unwrap_or_default()),
-        records: false,
-        reader: caller.cutoff.clone(),
+        decode_records: false,
+        reader: caller.close_handle.clone(),
     };
-    let (fetched, memory) = caller.broker.fetch(asked).await;
+    let (fetched, memory) = caller.broker.fetch(requested).await;
     let mut fetched = fetched.into_iter();
-    let mut answer = |partition: FetchPartition| {
+    let mut partition_response = |partition: FetchPartition| {
         let fetched = fetched.next().expect("each partition has a result");
-        data(
+        partition_data(
             caller,
             partition.partition,
             request.isolation_level,
@@ -76,13 +76,17 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> Answer 
         .into_iter()
         .map(|topic| FetchableTopicResponse {
             topic: topic.topic,
-            partitions: topic.partitions.into_iter().map(&mut answer).collect(),
+            partitions: topic
+                .partitions
+                .into_iter()
+                .map(&mut partition_response)
+                .collect(),
         });
     let response = Response::Fetch(FetchResponse {
         responses: topics.collect(),
         ..Default::default()
     });
-    Answer { response, memory }
+    HeldResponse { response, memory }
 }
 
 fn keep_last_of_each_partition(topics: &mut Vec<FetchTopic>) {
@@ -118,21 +122,21 @@ fn rejected(request: FetchRequest, code: ErrorCode) -> FetchResponse {
     }
 }
 
-fn entry(caller: &Caller, partition: Route, asked: &FetchPartition) -> FetchEntry {
+fn entry(caller: &Caller, partition: Route, requested: &FetchPartition) -> FetchEntry {
     FetchEntry {
         partition,
-        position: Position::Offset(asked.fetch_offset),
-        leader_epoch: caller.leader_epoch(asked.current_leader_epoch),
-        bytes_max: usize::try_from(asked.partition_max_bytes).unwrap_or_default(),
+        position: Position::Offset(requested.fetch_offset),
+        leader_epoch: caller.leader_epoch(requested.current_leader_epoch),
+        bytes_max: usize::try_from(requested.partition_max_bytes).unwrap_or_default(),
     }
 }
 
 /// Parses a leader epoch. A client that knows none sends -1.
-pub(super) fn epoch(asked: i32) -> Option<LeaderEpoch> {
-    u32::try_from(asked).ok().map(LeaderEpoch)
+pub(super) fn epoch(requested: i32) -> Option<LeaderEpoch> {
+    u32::try_from(requested).ok().map(LeaderEpoch)
 }
 
-fn data(
+fn partition_data(
     caller: &Caller,
     partition_index: i32,
     isolation_level: i8,
@@ -141,7 +145,7 @@ fn data(
     let (error_code, records) = match fetched.result {
         Ok(Payload::Batches(batches)) => (0, batches),
         Ok(Payload::Records(_)) => unreachable!("batches were requested"),
-        Err(error) => (for_reader(caller, &error), Bytes::new()),
+        Err(error) => (fetch_error_code(caller, &error), Bytes::new()),
     };
     if !records.is_empty() {
         caller.fetched.notify_one();
@@ -166,9 +170,9 @@ fn data(
 
 /// Returns a fetch error code. Kafka's own consumer fails permanently on any code outside this
 /// list.
-fn for_reader(caller: &Caller, error: &BrokerError) -> i16 {
+fn fetch_error_code(caller: &Caller, error: &BrokerError) -> i16 {
     use ErrorCode as Code;
-    let known = [
+    let supported = [
         Code::OffsetOutOfRange,
         Code::CorruptMessage,
         Code::UnknownTopicOrPartition,
@@ -179,8 +183,11 @@ fn for_reader(caller: &Caller, error: &BrokerError) -> i16 {
         Code::UnknownLeaderEpoch,
         Code::OffsetNotAvailable,
     ];
-    let (code, _) = told_or_unknown(caller, error);
-    match known.into_iter().any(|known| i16::from(known) == code) {
+    let (code, _) = to_failure_or_unknown_topic(caller, error);
+    match supported
+        .into_iter()
+        .any(|supported| i16::from(supported) == code)
+    {
         true => code,
         false => Code::UnknownServerError.into(),
     }

@@ -34,7 +34,7 @@ const GROUP: i8 = 0;
 const TRANSACTION: i8 = 1;
 
 /// First FindCoordinator version that looks up several keys at once.
-const MANY_SINCE: i16 = 4;
+const MULTI_KEY_SINCE: i16 = 4;
 
 /// Finds a group's coordinator. Until the groups topic exists, this broker names itself; the first
 /// group request then creates the topic and finds the real coordinator.
@@ -50,7 +50,7 @@ fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCod
             "this client may not describe the group",
         ));
     }
-    if caller.sees_one() {
+    if caller.is_proxied() {
         return Ok((caller.node_id(), caller.address.clone()));
     }
     let image = broker.image();
@@ -83,7 +83,7 @@ pub(super) fn coordinators(
                         ..Default::default()
                     };
                 }
-                Err(refusal) => refusal,
+                Err(rejection) => rejection,
             },
             TRANSACTION => {
                 // Most clients drop the response's message and report an authorization failure, so
@@ -110,7 +110,7 @@ pub(super) fn coordinators(
             ..Default::default()
         }
     };
-    if version >= MANY_SINCE {
+    if version >= MULTI_KEY_SINCE {
         return FindCoordinatorResponse {
             coordinators: request.coordinator_keys.into_iter().map(find).collect(),
             ..Default::default()
@@ -205,7 +205,7 @@ pub(super) async fn describe(
             caller.broker.describe_group(&caller.principal, &key).await
         };
         let mut group = match described.await {
-            Ok(group) => described_group(caller, name, group),
+            Ok(group) => group_to_wire(caller, name, group),
             // Kafka reports an unknown group as `Dead`.
             Err(error) if super::error::code(&error) == ErrorCode::GroupIdNotFound => {
                 DescribedGroup {
@@ -233,7 +233,7 @@ pub(super) async fn describe(
     }
 }
 
-fn described_group(caller: &Caller, group_id: Str, group: GroupDescription) -> DescribedGroup {
+fn group_to_wire(caller: &Caller, group_id: Str, group: GroupDescription) -> DescribedGroup {
     let image = caller.broker.image();
     // Kafka names the protocol and its metadata only while the group is stable.
     let is_stable = group.summary.state == GroupState::Stable;
@@ -274,7 +274,7 @@ fn assignment(caller: &Caller, image: &Image, partitions: &[PartitionKey]) -> By
     let mut topics: BTreeMap<String, Vec<i32>> = BTreeMap::new();
     for partition in partitions {
         if let Some(topic) = image.topic_by_id(TopicId(partition.topic)) {
-            let name = names::shown(caller, &topic.name);
+            let name = names::to_kafka(caller, &topic.name);
             topics.entry(name).or_default().push(partition.index as i32);
         }
     }

@@ -28,10 +28,10 @@ impl LeaderHints {
         index: i32,
     ) -> Option<()> {
         let partition = topic.partitions.get(usize::try_from(index).ok()?)?;
-        let own = caller.broker.id();
+        let own_id = caller.broker.id();
         let leader = partition
             .leader
-            .filter(|id| *id != own && !caller.sees_one())?;
+            .filter(|id| *id != own_id && !caller.is_proxied())?;
         let address = caller.address_of(image, leader)?;
         let endpoint = NodeEndpoint {
             node_id: leader.0 as i32,

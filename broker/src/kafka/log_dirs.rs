@@ -10,7 +10,7 @@ use headwater_kafka::messages::describe_log_dirs::{
 };
 use headwater_kafka::messages::{DescribeLogDirsRequest, DescribeLogDirsResponse};
 
-use super::error::told;
+use super::error::to_failure;
 use super::{Caller, names};
 use crate::auth::{Action, Resource};
 use crate::peer::replica_service::LogDir;
@@ -26,16 +26,16 @@ pub(super) async fn describe(
     let (broker, principal) = (&caller.broker, &caller.principal);
     if let Err(error) = broker.authorize(principal, Action::Describe, Resource::Cluster) {
         return DescribeLogDirsResponse {
-            error_code: told(caller, &error).0,
+            error_code: to_failure(caller, &error).0,
             ..Default::default()
         };
     }
     let selection = request.topics.map(by_topic);
     let mut results = Vec::new();
-    if caller.sees_one() {
+    if caller.is_proxied() {
         for (id, dir) in broker.remote().all_log_dirs(broker.log_dir()).await {
             let mut result = match dir {
-                Some(dir) => described(caller, &dir, &selection),
+                Some(dir) => log_dir_to_wire(caller, &dir, &selection),
                 None => DescribeLogDirsResult {
                     error_code: ErrorCode::KafkaStorageError.into(),
                     ..Default::default()
@@ -46,7 +46,7 @@ pub(super) async fn describe(
             results.push(result);
         }
     } else {
-        results.push(described(caller, &broker.log_dir(), &selection));
+        results.push(log_dir_to_wire(caller, &broker.log_dir(), &selection));
     }
     DescribeLogDirsResponse {
         results,
@@ -63,10 +63,10 @@ fn by_topic(topics: Vec<DescribableLogDirTopic>) -> BTreeMap<String, BTreeSet<i3
     selection
 }
 
-fn described(caller: &Caller, dir: &LogDir, selection: &Selection) -> DescribeLogDirsResult {
+fn log_dir_to_wire(caller: &Caller, dir: &LogDir, selection: &Selection) -> DescribeLogDirsResult {
     let (broker, image) = (&caller.broker, caller.broker.image());
-    let of_topic = |topic: &Topic| {
-        let name = names::shown(caller, &topic.name);
+    let describe_topic = |topic: &Topic| {
+        let name = names::to_kafka(caller, &topic.name);
         let wanted = match selection {
             Some(selection) => Some(selection.get(&name)?),
             None => None,
@@ -85,7 +85,7 @@ fn described(caller: &Caller, dir: &LogDir, selection: &Selection) -> DescribeLo
         topics: image
             .topics()
             .filter(is_visible)
-            .filter_map(of_topic)
+            .filter_map(describe_topic)
             .collect(),
         total_bytes: dir.total_bytes as i64,
         usable_bytes: dir.free_bytes as i64,

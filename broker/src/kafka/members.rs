@@ -31,8 +31,8 @@ pub(super) const CONSUMER: &str = "consumer";
 /// The first versions in which, respectively, clients rejoin with an assigned member id, several
 /// members leave in one request, and a leader can be told to skip the assignment.
 const ID_FIRST_SINCE: i16 = 4;
-const LEAVE_MANY_SINCE: i16 = 3;
-const SKIP_SINCE: i16 = 9;
+const MULTI_LEAVE_SINCE: i16 = 3;
+const SKIP_ASSIGNMENT_SINCE: i16 = 9;
 /// From this version on, a SyncGroup request must name the protocol.
 const SYNC_PROTOCOL_SINCE: i16 = 5;
 
@@ -52,8 +52,8 @@ pub(super) async fn join(
             .await
     };
     match joined.await {
-        Ok(ClassicJoin::Joined(joined)) => in_generation(*joined),
-        Ok(ClassicJoin::IdGiven(id)) => JoinGroupResponse {
+        Ok(ClassicJoin::Joined(joined)) => join_response(*joined),
+        Ok(ClassicJoin::MemberIdRequired(id)) => JoinGroupResponse {
             error_code: ErrorCode::MemberIdRequired.into(),
             generation_id: -1,
             member_id: id.as_str().into(),
@@ -61,11 +61,11 @@ pub(super) async fn join(
         },
         Err(error) => {
             let error_code = coordinator_code(caller, &error);
-            let is_elsewhere = error_code == i16::from(ErrorCode::NotCoordinator);
+            let is_not_coordinator = error_code == i16::from(ErrorCode::NotCoordinator);
             JoinGroupResponse {
                 error_code,
                 generation_id: -1,
-                member_id: if is_elsewhere {
+                member_id: if is_not_coordinator {
                     Str::default()
                 } else {
                     member_id
@@ -119,24 +119,24 @@ fn read_join(
         .map_err(|error| BrokerError::invalid("protocols.metadata", error.to_string()))?,
         protocols,
         require_known_member_id: header.version >= ID_FIRST_SINCE && instance.is_none(),
-        can_skip_assignment: header.version >= SKIP_SINCE,
+        can_skip_assignment: header.version >= SKIP_ASSIGNMENT_SINCE,
         instance,
     })
 }
 
 /// Parses a consumer's subscribed topics, for group descriptions.
 fn subscription(caller: &Caller, protocol: &Protocol) -> Result<Subscription, SubscriptionError> {
-    let read = ConsumerProtocolSubscription::read(protocol.metadata.clone());
-    let topics = read.map(|read| read.topics).unwrap_or_default();
+    let parsed = ConsumerProtocolSubscription::read(protocol.metadata.clone());
+    let topics = parsed.map(|parsed| parsed.topics).unwrap_or_default();
     let image = caller.broker.image();
     let topics = topics
         .iter()
-        .filter_map(|name| names::meant(caller, &image, name).ok())
+        .filter_map(|name| names::from_kafka(caller, &image, name).ok())
         .filter(|name| image.can_store(name));
     Subscription::from_topics(topics.collect())
 }
 
-fn in_generation(joined: Joined) -> JoinGroupResponse {
+fn join_response(joined: Joined) -> JoinGroupResponse {
     let members = joined
         .members
         .into_iter()
@@ -210,9 +210,9 @@ pub(super) async fn sync(
 
 /// Parses the partitions of an assignment, if it is a consumer's.
 fn partitions(caller: &Caller, image: &Image, assignment: &bytes::Bytes) -> Vec<PartitionKey> {
-    let read = ConsumerProtocolAssignment::read(assignment.clone());
-    let topics = read
-        .map(|read| read.assigned_partitions)
+    let parsed = ConsumerProtocolAssignment::read(assignment.clone());
+    let topics = parsed
+        .map(|parsed| parsed.assigned_partitions)
         .unwrap_or_default();
     let keys = topics.iter().flat_map(|assigned| {
         let topic = names::topic(caller, image, Action::Consume, &assigned.topic).ok();
@@ -230,7 +230,7 @@ fn partitions(caller: &Caller, image: &Image, assignment: &bytes::Bytes) -> Vec<
 
 /// Processes a member's heartbeat.
 pub(super) async fn heartbeat(caller: &Caller, request: HeartbeatRequest) -> HeartbeatResponse {
-    let heard = async {
+    let result = async {
         let group = caller.named_group(&request.group_id)?;
         let instance = request.group_instance_id.as_deref();
         let by = member(&request.member_id, instance, request.generation_id);
@@ -240,7 +240,7 @@ pub(super) async fn heartbeat(caller: &Caller, request: HeartbeatRequest) -> Hea
             .await
     };
     HeartbeatResponse {
-        error_code: heard
+        error_code: result
             .await
             .err()
             .map_or(0, |error| coordinator_code(caller, &error)),
@@ -254,23 +254,23 @@ pub(super) async fn leave(
     version: i16,
     request: LeaveGroupRequest,
 ) -> LeaveGroupResponse {
-    let members = match version >= LEAVE_MANY_SINCE {
+    let members = match version >= MULTI_LEAVE_SINCE {
         true => request.members,
         false => vec![MemberIdentity {
             member_id: request.member_id,
             ..Default::default()
         }],
     };
-    let left = async {
+    let results = async {
         let group = caller.named_group(&request.group_id)?;
-        let leavers = members.iter().map(leaver).collect();
+        let leaving = members.iter().map(leaving_member).collect();
         caller
             .broker
-            .leave_classic(&caller.principal, &group, leavers)
+            .leave_classic(&caller.principal, &group, leaving)
             .await
     };
-    let left = match left.await {
-        Ok(left) => left,
+    let results = match results.await {
+        Ok(results) => results,
         Err(error) => {
             return LeaveGroupResponse {
                 error_code: coordinator_code(caller, &error),
@@ -281,15 +281,15 @@ pub(super) async fn leave(
     let code = |result: Result<(), Rejection>| {
         result
             .err()
-            .map_or(0, |refusal| coordinator_code(caller, &refusal.into()))
+            .map_or(0, |rejection| coordinator_code(caller, &rejection.into()))
     };
-    let members = members.into_iter().zip(left);
+    let members = members.into_iter().zip(results);
     let mut members = members.map(|(member, result)| MemberResponse {
         member_id: member.member_id,
         group_instance_id: member.group_instance_id,
         error_code: code(result),
     });
-    match version >= LEAVE_MANY_SINCE {
+    match version >= MULTI_LEAVE_SINCE {
         true => LeaveGroupResponse {
             members: members.collect(),
             ..Default::default()
@@ -301,7 +301,7 @@ pub(super) async fn leave(
     }
 }
 
-fn leaver(identity: &MemberIdentity) -> LeavingMember {
+fn leaving_member(identity: &MemberIdentity) -> LeavingMember {
     let instance = identity.group_instance_id.as_deref().map(instance_id);
     match (&*identity.member_id, instance) {
         ("", Some(instance)) => LeavingMember::Instance(instance),

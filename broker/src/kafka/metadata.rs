@@ -18,7 +18,7 @@ use uuid::Uuid;
 use super::acls::{cluster_operations, topic_operations};
 use super::address::Address;
 use super::assignments::broker_ids;
-use super::error::{failure, told};
+use super::error::{failure, to_failure};
 use super::fetch::epoch;
 use super::{Caller, distinct, names};
 use crate::auth::{Action, Resource};
@@ -28,7 +28,7 @@ use crate::net::KAFKA_LISTENER;
 
 /// The node id of the single broker that clients see in proxy mode. Every real broker uses the same
 /// id, so nothing changes when a connection reaches another one.
-const DOOR: i32 = 0;
+const PROXY_NODE_ID: i32 = 0;
 
 /// The first version of `Metadata` in which Kafka accepts topic ids.
 const TOPIC_IDS_VERSION: i16 = 12;
@@ -40,22 +40,22 @@ const CONTROLLERS: i8 = 2;
 impl Caller {
     /// Returns the node id under which the client knows this broker.
     pub(super) fn node_id(&self) -> i32 {
-        match self.sees_one() {
-            true => DOOR,
+        match self.is_proxied() {
+            true => PROXY_NODE_ID,
             false => self.broker.id().0 as i32,
         }
     }
 
     /// Whether the client sees the cluster as one proxy broker. False in a single-broker cluster,
     /// where it sees the real broker.
-    pub(super) fn sees_one(&self) -> bool {
-        self.is_door && self.broker.image().brokers().count() > 1
+    pub(super) fn is_proxied(&self) -> bool {
+        self.is_proxy && self.broker.image().brokers().count() > 1
     }
 
     /// Parses the leader epoch known to the client. A proxied client receives no epochs, and
     /// librdkafka then sends 0, so the value is ignored.
-    pub(super) fn leader_epoch(&self, asked: i32) -> Option<LeaderEpoch> {
-        epoch(asked).filter(|_| !self.sees_one())
+    pub(super) fn leader_epoch(&self, requested: i32) -> Option<LeaderEpoch> {
+        epoch(requested).filter(|_| !self.is_proxied())
     }
 
     /// Returns a broker's address for this client: the connection's advertised address for this
@@ -63,7 +63,7 @@ impl Caller {
     pub(super) fn address_of(&self, image: &Image, id: BrokerId) -> Option<Address> {
         match id == self.broker.id() {
             true => Some(self.address.clone()),
-            false => Address::read(image.broker(id)?.addresses.get(KAFKA_LISTENER)?),
+            false => Address::parse(image.broker(id)?.addresses.get(KAFKA_LISTENER)?),
         }
     }
 
@@ -75,15 +75,15 @@ impl Caller {
             port: address.port.into(),
             ..Default::default()
         };
-        if self.sees_one() {
-            return vec![entry(DOOR, self.address.clone())];
+        if self.is_proxied() {
+            return vec![entry(PROXY_NODE_ID, self.address.clone())];
         }
         let image = self.broker.image();
-        let own = self.broker.id();
+        let own_id = self.broker.id();
         let all = image.brokers().filter_map(|broker| {
             Some(DescribeClusterBroker {
                 rack: (!broker.rack.is_empty()).then(|| broker.rack.clone().into()),
-                is_fenced: broker.fenced && broker.id != own,
+                is_fenced: broker.fenced && broker.id != own_id,
                 ..entry(broker.id.0 as i32, self.address_of(&image, broker.id)?)
             })
         });
@@ -107,17 +107,17 @@ pub(super) async fn metadata(
     let mut topics = Vec::new();
     match request.topics {
         // In version 0 an empty list means all topics.
-        Some(asked) if version > 0 || !asked.is_empty() => {
-            let has_ids = asked.iter().any(|topic| !topic.topic_id.is_nil());
+        Some(requested) if version > 0 || !requested.is_empty() => {
+            let has_ids = requested.iter().any(|topic| !topic.topic_id.is_nil());
             if has_ids && version >= TOPIC_IDS_VERSION {
                 // Kafka then ignores all names.
-                let ids = asked.iter().map(|topic| topic.topic_id);
+                let ids = requested.iter().map(|topic| topic.topic_id);
                 let ids = distinct(ids.filter(|id| !id.is_nil()).collect(), |id| *id);
                 topics.extend(ids.into_iter().map(|id| by_id(caller, id)));
-            } else if has_ids || asked.iter().any(|topic| topic.name.is_none()) {
-                return rejected(version, asked);
+            } else if has_ids || requested.iter().any(|topic| topic.name.is_none()) {
+                return rejected(version, requested);
             } else {
-                let names = asked.into_iter().filter_map(|topic| topic.name);
+                let names = requested.into_iter().filter_map(|topic| topic.name);
                 for name in distinct(names.collect(), Str::clone) {
                     topics.push(by_name(caller, name, request.allow_auto_topic_creation).await);
                 }
@@ -127,11 +127,11 @@ pub(super) async fn metadata(
             let all = caller
                 .broker
                 .list_topics(&caller.principal, "", "", usize::MAX);
-            let shown = all.iter().map(|topic| {
-                let name = names::shown(caller, &topic.name);
-                described(caller, topic, name.into())
+            let descriptions = all.iter().map(|topic| {
+                let name = names::to_kafka(caller, &topic.name);
+                describe_topic(caller, topic, name.into())
             });
-            topics.extend(shown);
+            topics.extend(descriptions);
         }
     }
     for topic in &mut topics {
@@ -161,7 +161,7 @@ pub(super) async fn metadata(
 }
 
 /// Kafka's response to a topic without a name, or to an id in a version that does not support ids.
-fn rejected(version: i16, asked: Vec<MetadataRequestTopic>) -> MetadataResponse {
+fn rejected(version: i16, requested: Vec<MetadataRequestTopic>) -> MetadataResponse {
     let code = match version < TOPIC_IDS_VERSION {
         true => ErrorCode::InvalidRequest,
         false => ErrorCode::UnknownServerError,
@@ -173,14 +173,14 @@ fn rejected(version: i16, asked: Vec<MetadataRequestTopic>) -> MetadataResponse 
         ..Default::default()
     };
     MetadataResponse {
-        topics: asked.into_iter().map(topic).collect(),
+        topics: requested.into_iter().map(topic).collect(),
         ..Default::default()
     }
 }
 
 fn by_id(caller: &Caller, topic_id: Uuid) -> MetadataResponseTopic {
     match names::topic_by_id(caller, &caller.broker.image(), topic_id) {
-        Ok(topic) => described(caller, topic, names::shown(caller, &topic.name).into()),
+        Ok(topic) => describe_topic(caller, topic, names::to_kafka(caller, &topic.name).into()),
         Err(_) => MetadataResponseTopic {
             error_code: ErrorCode::UnknownTopicId.into(),
             topic_id,
@@ -197,9 +197,9 @@ async fn by_name(caller: &Caller, name: Str, wants_creation: bool) -> MetadataRe
         Ok(topic) => Ok(topic.clone()),
         Err(error @ BrokerError::TopicNotFound { .. }) if wants_creation && !is_reserved => {
             if caller.settings.topics.auto_create {
-                created(caller, &name).await
+                auto_create(caller, &name).await
             } else {
-                if let Ok(missing) = names::meant(caller, &image, &name) {
+                if let Ok(missing) = names::from_kafka(caller, &image, &name) {
                     broker.report_missing_topic(&missing);
                 }
                 Err(error)
@@ -208,9 +208,9 @@ async fn by_name(caller: &Caller, name: Str, wants_creation: bool) -> MetadataRe
         Err(error) => Err(error),
     };
     match topic {
-        Ok(topic) => described(caller, &topic, name),
+        Ok(topic) => describe_topic(caller, &topic, name),
         Err(error) => MetadataResponseTopic {
-            error_code: told(caller, &error).0,
+            error_code: to_failure(caller, &error).0,
             name: Some(name),
             ..Default::default()
         },
@@ -218,9 +218,9 @@ async fn by_name(caller: &Caller, name: Str, wants_creation: bool) -> MetadataRe
 }
 
 /// Creates a topic with default settings, or returns it if another client has just created it.
-async fn created(caller: &Caller, name: &str) -> Result<Topic, BrokerError> {
+async fn auto_create(caller: &Caller, name: &str) -> Result<Topic, BrokerError> {
     let (broker, principal) = (&caller.broker, &caller.principal);
-    let name = names::meant(caller, &broker.image(), name)?.to_string();
+    let name = names::from_kafka(caller, &broker.image(), name)?.to_string();
     let plan = TopicPlan {
         name: name.clone(),
         partitions: None,
@@ -232,24 +232,28 @@ async fn created(caller: &Caller, name: &str) -> Result<Topic, BrokerError> {
     created.or_else(|error| broker.get_topic(principal, &name).map_err(|_| error))
 }
 
-fn described(caller: &Caller, topic: &Topic, name: Str) -> MetadataResponseTopic {
+fn describe_topic(caller: &Caller, topic: &Topic, name: Str) -> MetadataResponseTopic {
     let partitions = topic.partitions.iter().zip(0..);
     let image = caller.broker.image();
-    let led = match caller.sees_one() {
-        true => led_here,
-        false => led,
+    let describe = match caller.is_proxied() {
+        true => describe_proxied_partition,
+        false => describe_partition,
     };
     MetadataResponseTopic {
         name: Some(name),
         topic_id: topic.id.0,
         partitions: partitions
-            .map(|(partition, index)| led(&image, partition, index))
+            .map(|(partition, index)| describe(&image, partition, index))
             .collect(),
         ..Default::default()
     }
 }
 
-fn led(image: &Image, partition: &Partition, partition_index: i32) -> MetadataResponsePartition {
+fn describe_partition(
+    image: &Image,
+    partition: &Partition,
+    partition_index: i32,
+) -> MetadataResponsePartition {
     let replicas_where = |is_listed: &dyn Fn(&BrokerId) -> bool| {
         let listed = partition.replicas.iter().filter(|id| is_listed(id));
         listed.map(|id| id.0 as i32).collect()
@@ -273,20 +277,20 @@ fn led(image: &Image, partition: &Partition, partition_index: i32) -> MetadataRe
 
 /// Describes a partition for a proxied client. Epochs are omitted, because only the real leader can
 /// serve epoch queries.
-fn led_here(
+fn describe_proxied_partition(
     image: &Image,
     partition: &Partition,
     partition_index: i32,
 ) -> MetadataResponsePartition {
-    let true_one = led(image, partition, partition_index);
+    let actual = describe_partition(image, partition, partition_index);
     let has_leader = partition.leader.is_some();
     MetadataResponsePartition {
-        leader_id: if has_leader { DOOR } else { -1 },
+        leader_id: if has_leader { PROXY_NODE_ID } else { -1 },
         leader_epoch: -1,
-        replica_nodes: vec![DOOR],
-        isr_nodes: vec![DOOR],
+        replica_nodes: vec![PROXY_NODE_ID],
+        isr_nodes: vec![PROXY_NODE_ID],
         offline_replicas: Vec::new(),
-        ..true_one
+        ..actual
     }
 }
 
@@ -298,7 +302,7 @@ pub(super) fn cluster(
     let (broker, principal) = (&caller.broker, &caller.principal);
     let allowed = broker.authorize(principal, Action::Describe, Resource::Cluster);
     let failure = match request.endpoint_type {
-        BROKERS => allowed.err().map(|error| told(caller, &error)),
+        BROKERS => allowed.err().map(|error| to_failure(caller, &error)),
         CONTROLLERS => Some(failure(
             ErrorCode::MismatchedEndpointType,
             "this is a broker, and there are no separate controllers; use bootstrap.servers",

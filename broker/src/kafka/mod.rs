@@ -7,7 +7,6 @@ mod acls;
 mod address;
 mod admin;
 mod alter_configs;
-mod answer;
 mod assignments;
 mod commits;
 mod configs;
@@ -30,6 +29,7 @@ mod produce;
 mod producers;
 mod quorum;
 mod reassignments;
+mod reply;
 mod request;
 mod settings;
 
@@ -47,7 +47,7 @@ use self::pipeline::Pipelines;
 use crate::auth::Principal;
 use crate::config::Settings;
 use crate::facade::Broker;
-use crate::net::{Cutoff, Incoming};
+use crate::net::{CloseHandle, Incoming};
 
 /// The state of one client connection, including the address advertised to it.
 struct Caller {
@@ -57,11 +57,11 @@ struct Caller {
     address: Address,
     /// Proxy mode: the client sees this broker as the whole cluster, and requests for other leaders
     /// are forwarded.
-    is_door: bool,
+    is_proxy: bool,
     /// The client's remote address.
     client: Option<SocketAddr>,
     /// Closes the connection.
-    cutoff: Cutoff,
+    close_handle: CloseHandle,
     /// Shared with the pending produce responses.
     pipelines: Arc<Mutex<Pipelines>>,
     /// Notified when a fetch returns records.
@@ -70,10 +70,10 @@ struct Caller {
 
 /// Keeps the first entry for each key. Otherwise a small request that repeats a name would get a
 /// huge response.
-fn distinct<T, K: Ord>(mut asked: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
+fn distinct<T, K: Ord>(mut requested: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
     let mut seen = BTreeSet::new();
-    asked.retain(|one| seen.insert(key(one)));
-    asked
+    requested.retain(|entry| seen.insert(key(entry)));
+    requested
 }
 
 /// Returns the keys that occur more than once. Kafka rejects such entries in requests that change

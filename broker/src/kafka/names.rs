@@ -31,7 +31,7 @@ pub(super) fn is_internal(name: &str) -> bool {
 }
 
 /// Returns the name under which Kafka clients see a topic.
-pub(super) fn shown(caller: &Caller, topic: &TopicName) -> String {
+pub(super) fn to_kafka(caller: &Caller, topic: &TopicName) -> String {
     match topic.namespace() == caller.settings.default_namespace {
         true => topic.name().to_owned(),
         false => format!("{}.{}", topic.namespace(), topic.name()),
@@ -39,7 +39,11 @@ pub(super) fn shown(caller: &Caller, topic: &TopicName) -> String {
 }
 
 /// Resolves a Kafka topic name. A topic that does not exist resolves to the default namespace.
-pub(super) fn meant(caller: &Caller, image: &Image, name: &str) -> Result<TopicName, BrokerError> {
+pub(super) fn from_kafka(
+    caller: &Caller,
+    image: &Image,
+    name: &str,
+) -> Result<TopicName, BrokerError> {
     let default = &caller.settings.default_namespace;
     let parse = |namespace: &str, name: &str| {
         let parsed = TopicName::parse(&format!("{namespace}/{name}"), default);
@@ -103,7 +107,7 @@ pub(super) fn topic<'a>(
     action: Action,
     name: &str,
 ) -> Result<&'a Topic, BrokerError> {
-    let name = meant(caller, image, name)?;
+    let name = from_kafka(caller, image, name)?;
     caller
         .broker
         .topic(image, &caller.principal, action, name.as_str())

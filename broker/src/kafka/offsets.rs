@@ -17,19 +17,19 @@ use headwater_kafka::messages::{
 };
 use headwater_record::Offset;
 
-use super::error::told_or_unknown;
+use super::error::to_failure_or_unknown_topic;
 use super::fetch::epoch;
 use super::{Caller, names, repeated};
 use crate::auth::Action;
 use crate::error::BrokerError;
 use crate::facade::Route;
-use crate::limits::KAFKA_LOOKUPS_AT_ONCE;
+use crate::limits::KAFKA_CONCURRENT_LOOKUPS_MAX;
 use crate::partition::read::Position;
 
 /// Special values of the timestamp field.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
-const LARGEST_TIME: i64 = -3;
+const MAX_TIMESTAMP: i64 = -3;
 const EARLIEST_LOCAL: i64 = -4;
 const LAST_TIERED: i64 = -5;
 
@@ -53,27 +53,27 @@ pub(super) async fn list(
         if topic.partitions.is_empty() {
             continue;
         }
-        let answer = async |asked: &ListOffsetsPartition| {
-            let key = (topic.name.clone(), asked.partition_index);
-            let found = match asked.timestamp {
+        let lookup = async |requested: &ListOffsetsPartition| {
+            let key = (topic.name.clone(), requested.partition_index);
+            let found = match requested.timestamp {
                 _ if repeated.contains(&key) => Err(ErrorCode::InvalidRequest.into()),
                 timestamp if !is_in_version(timestamp, version) => {
                     Err(ErrorCode::UnsupportedVersion.into())
                 }
                 _ => {
-                    let found = find(caller, &image, &topic.name, asked).await;
-                    found.map_err(|error| told_or_unknown(caller, &error).0)
+                    let found = find(caller, &image, &topic.name, requested).await;
+                    found.map_err(|error| to_failure_or_unknown_topic(caller, &error).0)
                 }
             };
             found.unwrap_or_else(|error_code| ListOffsetsPartitionResponse {
-                partition_index: asked.partition_index,
+                partition_index: requested.partition_index,
                 error_code,
                 ..Default::default()
             })
         };
         let mut partitions = Vec::new();
-        for some in topic.partitions.chunks(KAFKA_LOOKUPS_AT_ONCE) {
-            partitions.extend(join_all(some.iter().map(&answer)).await);
+        for chunk in topic.partitions.chunks(KAFKA_CONCURRENT_LOOKUPS_MAX) {
+            partitions.extend(join_all(chunk.iter().map(&lookup)).await);
         }
         topics.push(ListOffsetsTopicResponse {
             name: topic.name,
@@ -90,7 +90,7 @@ pub(super) async fn list(
 fn is_in_version(timestamp: i64, version: i16) -> bool {
     match timestamp {
         EARLIEST.. => true,
-        LARGEST_TIME => version >= 7,
+        MAX_TIMESTAMP => version >= 7,
         EARLIEST_LOCAL => version >= 8,
         LAST_TIERED => version >= 9,
         _ => false,
@@ -101,22 +101,22 @@ async fn find(
     caller: &Caller,
     image: &Image,
     topic: &str,
-    asked: &ListOffsetsPartition,
+    requested: &ListOffsetsPartition,
 ) -> Result<ListOffsetsPartitionResponse, BrokerError> {
     let topic = names::topic(caller, image, Action::Describe, topic)?;
     let broker = &caller.broker;
-    let partition = broker.way_of(&caller.principal, topic, asked.partition_index)?;
-    if let Route::Here(partition) = &partition {
-        partition.handle.shown.opened().await;
-        partition.check_epoch(caller.leader_epoch(asked.current_leader_epoch))?;
+    let partition = broker.route_for(&caller.principal, topic, requested.partition_index)?;
+    if let Route::Local(partition) = &partition {
+        partition.handle.publisher.wait_opened().await;
+        partition.check_epoch(caller.leader_epoch(requested.current_leader_epoch))?;
     }
-    let place = match asked.timestamp {
+    let position = match requested.timestamp {
         LATEST => Position::Latest,
         _ => Position::Earliest,
     };
-    let bound = broker.resolve_at(&partition, place).await?;
-    let found = match (asked.timestamp, &partition) {
-        (EARLIEST_LOCAL, Route::Here(partition)) => {
+    let bound = broker.resolve_at(&partition, position).await?;
+    let found = match (requested.timestamp, &partition) {
+        (EARLIEST_LOCAL, Route::Local(partition)) => {
             Some((partition.published()?.view.local_start(), None))
         }
         (LATEST | EARLIEST | EARLIEST_LOCAL, _) => Some((bound.offset, None)),
@@ -127,29 +127,33 @@ async fn find(
             let last = tier.and_then(|head| head.end.get().checked_sub(1));
             last.map(|last| (Offset::new(last), None))
         }
-        (LARGEST_TIME, _) => largest_time(caller, &partition).await?,
+        (MAX_TIMESTAMP, _) => max_timestamp(caller, &partition).await?,
         (time_ms, _) => at_time(caller, &partition, time_ms).await?,
     };
-    let at = ListOffsetsPartitionResponse {
-        partition_index: asked.partition_index,
+    let response = ListOffsetsPartitionResponse {
+        partition_index: requested.partition_index,
         ..Default::default()
     };
     let Some((offset, timestamp_ms)) = found else {
-        return Ok(at);
+        return Ok(response);
     };
     Ok(ListOffsetsPartitionResponse {
         timestamp: timestamp_ms.unwrap_or(-1),
         offset: offset.to_i64(),
         leader_epoch: bound.bounds.leader_epoch.0 as i32,
-        ..at
+        ..response
     })
 }
 
 /// An offset, with its record's timestamp if the lookup was by timestamp.
-type Found = Option<(Offset, Option<i64>)>;
+type OffsetLookup = Option<(Offset, Option<i64>)>;
 
 /// Finds the first record with a timestamp of at least `time_ms`.
-async fn at_time(caller: &Caller, partition: &Route, time_ms: i64) -> Result<Found, BrokerError> {
+async fn at_time(
+    caller: &Caller,
+    partition: &Route,
+    time_ms: i64,
+) -> Result<OffsetLookup, BrokerError> {
     let position = Position::Timestamp(time_ms);
     let resolved = caller.broker.resolve_at(partition, position).await?;
     Ok(resolved
@@ -158,16 +162,16 @@ async fn at_time(caller: &Caller, partition: &Route, time_ms: i64) -> Result<Fou
 }
 
 /// Finds the first record with the largest timestamp, by binary search over timestamps.
-async fn largest_time(caller: &Caller, partition: &Route) -> Result<Found, BrokerError> {
+async fn max_timestamp(caller: &Caller, partition: &Route) -> Result<OffsetLookup, BrokerError> {
     let mut largest = at_time(caller, partition, 0).await?;
-    let mut beyond = i64::MAX;
-    while let Some((_, Some(known))) = largest
-        && beyond - known > 1
+    let mut upper = i64::MAX;
+    while let Some((_, Some(lower))) = largest
+        && upper - lower > 1
     {
-        let middle = known + (beyond - known) / 2;
+        let middle = lower + (upper - lower) / 2;
         match at_time(caller, partition, middle).await? {
             Some(found) => largest = Some(found),
-            None => beyond = middle,
+            None => upper = middle,
         }
     }
     Ok(largest)
@@ -179,27 +183,27 @@ pub(super) fn epoch_ends(
     request: OffsetForLeaderEpochRequest,
 ) -> OffsetForLeaderEpochResponse {
     let image = caller.broker.image();
-    let end = |topic: &str, asked: &OffsetForLeaderPartition| -> Result<_, BrokerError> {
+    let end = |topic: &str, requested: &OffsetForLeaderPartition| -> Result<_, BrokerError> {
         let topic = names::topic(caller, &image, Action::Describe, topic)?;
         let route = caller
             .broker
-            .way_of(&caller.principal, topic, asked.partition)?;
-        let Route::Here(partition) = route else {
+            .route_for(&caller.principal, topic, requested.partition)?;
+        let Route::Local(partition) = route else {
             // Only the leader knows where epochs end, and this client cannot reach it. franz-go
             // takes epochs from batches and reads nothing until it gets a response, so report that
             // nothing was truncated.
-            return Ok(epoch(asked.leader_epoch).map(|epoch| (epoch, Offset::MAX)));
+            return Ok(epoch(requested.leader_epoch).map(|epoch| (epoch, Offset::MAX)));
         };
-        partition.check_epoch(caller.leader_epoch(asked.current_leader_epoch))?;
-        epoch(asked.leader_epoch).map_or(Ok(None), |epoch| partition.epoch_end(epoch))
+        partition.check_epoch(caller.leader_epoch(requested.current_leader_epoch))?;
+        epoch(requested.leader_epoch).map_or(Ok(None), |epoch| partition.epoch_end(epoch))
     };
     let topics = request.topics.into_iter().map(|topic| {
-        let partitions = topic.partitions.iter().map(|asked| {
+        let partitions = topic.partitions.iter().map(|requested| {
             let unknown = EpochEndOffset {
-                partition: asked.partition,
+                partition: requested.partition,
                 ..Default::default()
             };
-            match end(&topic.topic, asked) {
+            match end(&topic.topic, requested) {
                 Ok(Some((epoch, end))) => EpochEndOffset {
                     leader_epoch: epoch.0 as i32,
                     end_offset: end.to_i64(),
@@ -207,7 +211,7 @@ pub(super) fn epoch_ends(
                 },
                 Ok(None) => unknown,
                 Err(error) => EpochEndOffset {
-                    error_code: told_or_unknown(caller, &error).0,
+                    error_code: to_failure_or_unknown_topic(caller, &error).0,
                     ..unknown
                 },
             }

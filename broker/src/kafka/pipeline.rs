@@ -15,7 +15,7 @@ use headwater_kafka::ErrorCode;
 use headwater_kafka::messages::produce::PartitionProduceResponse;
 use headwater_record::{BatchHeader, ProducerIdentity};
 
-use crate::limits::KAFKA_REFUSED_PRODUCERS_MAX;
+use crate::limits::KAFKA_REJECTED_PRODUCERS_MAX;
 
 /// Errors after which clients resend a batch with the same sequence.
 const RETRYABLE: [ErrorCode; 7] = [
@@ -91,7 +91,7 @@ impl Pipelines {
     /// Whether too many rejections are tracked, so that the connection must close. The client then
     /// resends all unacknowledged batches in order, which needs no state.
     pub(super) fn is_over_limit(&self) -> bool {
-        self.rejected > KAFKA_REFUSED_PRODUCERS_MAX
+        self.rejected > KAFKA_REJECTED_PRODUCERS_MAX
     }
 
     fn key(&self, topic: &str, partition: i32, producer: ProducerIdentity) -> u64 {

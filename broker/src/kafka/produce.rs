@@ -11,9 +11,9 @@ use headwater_kafka::{ErrorCode, Response, Str};
 use headwater_record::{BatchHeader, Compression, Offset};
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
-use super::answer::Reply;
-use super::error::{coordinator_code, told, told_or_unknown};
+use super::error::{coordinator_code, to_failure, to_failure_or_unknown_topic};
 use super::leader_hints::LeaderHints;
+use super::reply::Reply;
 use super::{Caller, names};
 use crate::auth::Action;
 use crate::error::BrokerError;
@@ -24,7 +24,7 @@ use crate::partition::reply::ReplyRoute;
 const ZSTD_VERSION: i16 = 7;
 
 /// An in-flight append.
-struct Appending {
+struct PendingAppend {
     partition: Route,
     records: u32,
     bytes: usize,
@@ -64,26 +64,31 @@ pub(super) async fn append(
                 pipelines.begin(&data.name, part.index, &header)
             });
             let header_error = header.and_then(|header| check_header(&header, version).err());
-            let begun = match (&acks, &topic, header_error) {
-                (_, Err(error), _) => Err(told_or_unknown(caller, error)),
+            let submitted = match (&acks, &topic, header_error) {
+                (_, Err(error), _) => Err(to_failure_or_unknown_topic(caller, error)),
                 (Err(code), ..) => Err((i16::from(*code), None)),
                 (.., Some((code, message))) => Err((code.into(), Some(message.into()))),
                 (Ok(acks), Ok(topic), None) => {
-                    let begun = match caller.broker.way_of(&caller.principal, topic, part.index) {
-                        Ok(route) => {
-                            begin(caller, route, part.records, *acks, pipeline, &mut memory).await
-                        }
-                        Err(error) => Err(error),
-                    };
-                    begun.map_err(|error| told(caller, &error))
+                    let submitted =
+                        match caller
+                            .broker
+                            .route_for(&caller.principal, topic, part.index)
+                        {
+                            Ok(route) => {
+                                submit(caller, route, part.records, *acks, pipeline, &mut memory)
+                                    .await
+                            }
+                            Err(error) => Err(error),
+                        };
+                    submitted.map_err(|error| to_failure(caller, &error))
                 }
             };
-            if let (Err((code, _)), Ok(topic)) = (&begun, &topic)
+            if let (Err((code, _)), Ok(topic)) = (&submitted, &topic)
                 && *code == i16::from(ErrorCode::NotLeaderOrFollower)
             {
                 leaders.add(caller, &image, (&data.name, topic), part.index);
             }
-            parts.push((part.index, begun));
+            parts.push((part.index, submitted));
         }
         topics.push((data.name, parts, headers));
     }
@@ -92,10 +97,10 @@ pub(super) async fn append(
     async move {
         let mut responses = Vec::with_capacity(topics.len());
         for (name, parts, headers) in topics {
-            let ended = parts
+            let outcomes = parts
                 .into_iter()
-                .map(|(index, begun)| end(&broker, index, begun));
-            let mut partition_responses = join_all(ended).await;
+                .map(|(index, submitted)| await_outcome(&broker, index, submitted));
+            let mut partition_responses = join_all(outcomes).await;
             let mut pipelines = pipelines.lock();
             for (header, response) in headers.iter().zip(&mut partition_responses) {
                 if let Some(header) = header {
@@ -115,10 +120,10 @@ pub(super) async fn append(
             .flat_map(|topic| &topic.partition_responses);
         match acks {
             Ok(Acks::None) if parts.any(|part| part.error_code != 0) => Reply::Close,
-            Ok(Acks::None) => Reply::Nothing,
+            Ok(Acks::None) => Reply::NoResponse,
             _ => {
                 let response = Response::Produce(leaders.into_response(responses));
-                Reply::Answer(Box::new(response.into()))
+                Reply::Respond(Box::new(response.into()))
             }
         }
     }
@@ -138,19 +143,19 @@ fn check_header(header: &BatchHeader, version: i16) -> Result<(), (ErrorCode, &'
 }
 
 /// Validates a batch and submits it with its share of the request's memory.
-async fn begin(
+async fn submit(
     caller: &Caller,
     partition: Route,
     records: Option<Bytes>,
     acks: Acks,
     pipeline: PipelinePosition,
     memory: &mut OwnedSemaphorePermit,
-) -> Result<Appending, BrokerError> {
+) -> Result<PendingAppend, BrokerError> {
     let batch = caller.broker.verify(records.unwrap_or_default())?;
     // In Kafka the topic decides the timestamp type, not the producer.
     let batch = caller.broker.validate(batch.with_create_time()).await?;
     let (records, bytes) = (batch.header().record_count, batch.bytes().len());
-    let held = memory.split(bytes.min(memory.num_permits()));
+    let batch_memory = memory.split(bytes.min(memory.num_permits()));
     let (sender, outcome) = oneshot::channel();
     let request = facade::ProduceRequest {
         partition: partition.clone(),
@@ -159,14 +164,14 @@ async fn begin(
         expected_offset: None,
         order: None,
         // KafkaJS restamps the timestamps of a batch that it resends.
-        duplicate_if: DuplicateMatch::SameSequences,
+        duplicate_match: DuplicateMatch::SameSequences,
         pipeline,
     };
-    let held = held.expect("the split is at most the available permits");
+    let batch_memory = batch_memory.expect("the split is at most the available permits");
     caller
         .broker
-        .append(request, ReplyRoute::Call(sender), held);
-    Ok(Appending {
+        .append(request, ReplyRoute::Call(sender), batch_memory);
+    Ok(PendingAppend {
         partition,
         records,
         bytes,
@@ -175,47 +180,47 @@ async fn begin(
 }
 
 /// Waits for one batch's outcome and builds its response.
-async fn end(
+async fn await_outcome(
     broker: &Broker,
     index: i32,
-    begun: Result<Appending, (i16, Option<Str>)>,
+    submitted: Result<PendingAppend, (i16, Option<Str>)>,
 ) -> PartitionProduceResponse {
-    let refused = |(error_code, error_message)| PartitionProduceResponse {
+    let rejected = |(error_code, error_message)| PartitionProduceResponse {
         index,
         error_code,
         base_offset: -1,
         error_message,
         ..Default::default()
     };
-    let appending = match begun {
-        Ok(appending) => appending,
-        Err(error) => return refused(error),
+    let pending = match submitted {
+        Ok(pending) => pending,
+        Err(error) => return rejected(error),
     };
-    let outcome = appending.outcome.await;
+    let outcome = pending.outcome.await;
     let outcome = outcome.unwrap_or(Err(Rejection::OutcomeUnknown));
-    let outcome = outcome.map_err(|refusal| BrokerError::Refused {
-        topic: appending.partition.topic().to_string(),
-        partition: appending.partition.key().index,
-        refusal,
+    let outcome = outcome.map_err(|rejection| BrokerError::Rejected {
+        topic: pending.partition.topic().to_string(),
+        partition: pending.partition.key().index,
+        rejection,
     });
-    broker.observe_produce(appending.records, appending.bytes, outcome.as_ref().err());
+    broker.observe_produce(pending.records, pending.bytes, outcome.as_ref().err());
     match outcome {
         Ok(Outcome::Appended { appended, .. }) => PartitionProduceResponse {
             index,
             base_offset: appended.base_offset.to_i64(),
-            log_start_offset: appending
+            log_start_offset: pending
                 .partition
                 .bounds()
                 .map_or(-1, |bounds| bounds.log_start.to_i64()),
             ..Default::default()
         },
         Ok(Outcome::StartMoved(_)) => unreachable!("an append does not move the log start"),
-        Err(error) => refused(super::error::counted(broker, &error)),
+        Err(error) => rejected(super::error::record_failure(broker, &error)),
     }
 }
 
 /// Allocates a producer id and epoch.
-pub(super) async fn identify(
+pub(super) async fn init_producer_id(
     caller: &Caller,
     request: InitProducerIdRequest,
 ) -> InitProducerIdResponse {

@@ -7,7 +7,7 @@ use headwater_kafka::messages::describe_producers::{
 use headwater_kafka::messages::{DescribeProducersRequest, DescribeProducersResponse};
 use headwater_log::{ActiveProducer, PartitionKey};
 
-use super::error::{Failure, failure, told};
+use super::error::{Failure, failure, to_failure};
 use super::{Caller, names};
 use crate::auth::Action;
 use crate::limits::DESCRIBED_PRODUCERS_MAX;
@@ -20,7 +20,7 @@ pub(super) async fn describe(
     let (mut topics, mut described) = (Vec::new(), 0);
     for entry in request.topics {
         let topic = names::topic(caller, &image, Action::Consume, &entry.name);
-        let topic = topic.map_err(|error| told(caller, &error));
+        let topic = topic.map_err(|error| to_failure(caller, &error));
         let mut partitions = Vec::new();
         for partition_index in entry.partition_indexes {
             let key = topic.clone().and_then(|topic| {
@@ -56,7 +56,7 @@ pub(super) async fn describe(
 async fn producers(caller: &Caller, key: PartitionKey) -> Result<Vec<ActiveProducer>, Failure> {
     let broker = &caller.broker;
     let leader = broker.image().partition(key).and_then(|it| it.leader);
-    let remote = leader.filter(|id| caller.sees_one() && *id != broker.id());
+    let remote = leader.filter(|id| caller.is_proxied() && *id != broker.id());
     let producers = match remote {
         Some(leader) => broker.remote().remote_producers(leader, key).await,
         None => broker.active_producers(key).await,

@@ -9,7 +9,7 @@ use headwater_kafka::messages::{DescribeQuorumRequest, DescribeQuorumResponse};
 use headwater_kafka::{ErrorCode, Str};
 
 use super::address::Address;
-use super::error::told;
+use super::error::to_failure;
 use super::{Caller, names};
 use crate::auth::{Action, Resource};
 use crate::grpc::{QuorumView, quorum_view};
@@ -28,7 +28,7 @@ pub(super) async fn describe(
         ..Default::default()
     };
     if let Err(error) = broker.authorize(&caller.principal, Action::Describe, Resource::Cluster) {
-        (response.error_code, response.error_message) = told(caller, &error);
+        (response.error_code, response.error_message) = to_failure(caller, &error);
         return response;
     }
     let is_metadata_log = matches!(&request.topics[..], [topic] if &*topic.topic_name == names::METADATA_TOPIC
@@ -41,7 +41,7 @@ pub(super) async fn describe(
     let image = broker.image();
     response.topics.push(TopicData {
         topic_name: names::METADATA_TOPIC.into(),
-        partitions: vec![described(caller, &image, &view)],
+        partitions: vec![quorum_partition(caller, &image, &view)],
     });
     response.nodes = view
         .voters
@@ -65,7 +65,7 @@ fn unknown(topic: RequestedTopicData) -> TopicData {
     }
 }
 
-fn described(caller: &Caller, image: &Image, view: &QuorumView) -> PartitionData {
+fn quorum_partition(caller: &Caller, image: &Image, view: &QuorumView) -> PartitionData {
     let Some(leader) = view.leader else {
         return PartitionData {
             error_code: ErrorCode::NotLeaderOrFollower.into(),
@@ -83,7 +83,7 @@ fn described(caller: &Caller, image: &Image, view: &QuorumView) -> PartitionData
     let state = |id: BrokerId| {
         let voter = view.voters.get(&id);
         let lag = voter.and_then(|voter| voter.lag);
-        let contact_ms = voter.and_then(|voter| Some(wall_ms - voter.silent_ms?));
+        let contact_ms = voter.and_then(|voter| Some(wall_ms - voter.last_contact_ms?));
         // Kafka reports no directory id for the voters of a static quorum, and Kafka tools cannot
         // change these voters.
         let directory = image.broker(id).filter(|_| voter.is_none());
@@ -115,7 +115,7 @@ fn node(caller: &Caller, image: &Image, id: BrokerId) -> Node {
         .and_then(|it| it.addresses.get(INTERNAL_LISTENER));
     // A single broker may have no internal listener.
     let address = internal
-        .and_then(|it| Address::read(it))
+        .and_then(|it| Address::parse(it))
         .or_else(|| caller.address_of(image, id));
     let listener = address.map(|address| Listener {
         name: "CONTROLLER".into(),

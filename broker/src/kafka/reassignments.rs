@@ -17,7 +17,7 @@ use headwater_kafka::messages::{
 };
 
 use super::assignments::{self, broker_ids};
-use super::error::{Failure, failure, told};
+use super::error::{Failure, failure, to_failure};
 use super::{Caller, names};
 use crate::auth::{Action, Resource};
 
@@ -65,24 +65,26 @@ async fn results(
     let mut entries = Vec::new();
     for entry in topics {
         let topic = names::topic(caller, &image, Action::Describe, &entry.name).ok();
-        let read = |partition| read(caller, &image, topic, partition, may_resize);
-        entries.extend(entry.partitions.iter().map(read));
+        let parse = |partition| parse_move(caller, &image, topic, partition, may_resize);
+        entries.extend(entry.partitions.iter().map(parse));
     }
     let moves: Vec<_> = entries.iter().flatten().cloned().collect();
     let results = caller
         .broker
         .reassign_partitions(&caller.principal, &moves)
         .await;
-    let mut results = results.map_err(|error| told(caller, &error))?.into_iter();
+    let mut results = results
+        .map_err(|error| to_failure(caller, &error))?
+        .into_iter();
     let result = |entry: Result<_, Failure>| match entry.map(|_| results.next()) {
-        Ok(Some(Err(error))) => told(caller, &error),
+        Ok(Some(Err(error))) => to_failure(caller, &error),
         Ok(_) => (0, None),
         Err(failure) => failure,
     };
     Ok(entries.into_iter().map(result).collect())
 }
 
-fn read(
+fn parse_move(
     caller: &Caller,
     image: &Image,
     topic: Option<&Topic>,
@@ -92,23 +94,26 @@ fn read(
     let key = names::partition(topic, entry.partition_index)?;
     let partition = image.partition(key).expect("the topic is from this image");
     let replicas = match &entry.replicas {
-        Some(ids) => assignments::replicas(ids).map_err(|error| told(caller, &error))?,
+        Some(ids) => assignments::replicas(ids).map_err(|error| to_failure(caller, &error))?,
         None if partition.reassignment().is_some() => Vec::new(),
         None => return Err((ErrorCode::NoReassignmentInProgress.into(), None)),
     };
-    let (present, wanted) = (partition.final_replicas().len(), replicas.len());
-    let one = ReplicaMove {
+    let (current, requested) = (partition.final_replicas().len(), replicas.len());
+    let replica_move = ReplicaMove {
         partition: key,
         replicas,
     };
     // An invalid assignment is reported first.
-    if !may_resize && ![0, present].contains(&wanted) && image.check_reassignment(&one).is_ok() {
+    if !may_resize
+        && ![0, current].contains(&requested)
+        && image.check_reassignment(&replica_move).is_ok()
+    {
         let message = format!(
-            "the replication factor would change from {present} to {wanted}, which the request disallows"
+            "the replication factor would change from {current} to {requested}, which the request disallows"
         );
         return Err(failure(ErrorCode::InvalidReplicationFactor, message));
     }
-    Ok(one)
+    Ok(replica_move)
 }
 
 /// Lists every move that adds or removes a replica, including those started by
@@ -119,7 +124,7 @@ pub(super) fn list(
 ) -> ListPartitionReassignmentsResponse {
     let (broker, principal, image) = (&caller.broker, &caller.principal, caller.broker.image());
     if let Err(error) = broker.authorize(principal, Action::Describe, Resource::Cluster) {
-        let (error_code, error_message) = told(caller, &error);
+        let (error_code, error_message) = to_failure(caller, &error);
         return ListPartitionReassignmentsResponse {
             error_code,
             error_message,
@@ -154,7 +159,7 @@ fn ongoing(
     topic: &Topic,
     indexes: impl IntoIterator<Item = i32>,
 ) -> Option<OngoingTopicReassignment> {
-    let of_partition = |partition_index: i32| {
+    let describe_partition = |partition_index: i32| {
         let partition = topic
             .partitions
             .get(usize::try_from(partition_index).ok()?)?;
@@ -166,9 +171,9 @@ fn ongoing(
             removing_replicas: broker_ids(&reassignment.removing),
         })
     };
-    let partitions: Vec<_> = indexes.into_iter().filter_map(of_partition).collect();
+    let partitions: Vec<_> = indexes.into_iter().filter_map(describe_partition).collect();
     (!partitions.is_empty()).then(|| OngoingTopicReassignment {
-        name: names::shown(caller, &topic.name).into(),
+        name: names::to_kafka(caller, &topic.name).into(),
         partitions,
     })
 }

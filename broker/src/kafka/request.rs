@@ -3,14 +3,18 @@
 use headwater_kafka::messages::ApiVersionsResponse;
 use headwater_kafka::{Request, RequestHeader, Response};
 
-use super::answer::Answer;
+use super::reply::HeldResponse;
 use super::{
     Caller, acls, admin, alter_configs, commits, configs, delete_records, delete_topics, elections,
     fetch, groups, log_dirs, members, metadata, offsets, produce, producers, quorum, reassignments,
 };
 
 /// Handles any request except Produce.
-pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Request) -> Answer {
+pub(super) async fn dispatch(
+    caller: &Caller,
+    header: &RequestHeader,
+    request: Request,
+) -> HeldResponse {
     if changes_metadata(&request) {
         // Kafka's controller handles these, so they see every earlier change, whichever broker made it.
         caller.broker.catch_up().await;
@@ -30,7 +34,7 @@ pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Req
             Response::OffsetForLeaderEpoch(offsets::epoch_ends(caller, request))
         }
         Request::InitProducerId(request) => {
-            Response::InitProducerId(produce::identify(caller, request).await)
+            Response::InitProducerId(produce::init_producer_id(caller, request).await)
         }
         Request::DescribeCluster(request) => {
             Response::DescribeCluster(metadata::cluster(caller, &request))
@@ -48,14 +52,14 @@ pub(super) async fn answer(caller: &Caller, header: &RequestHeader, request: Req
             Response::DescribeLogDirs(log_dirs::describe(caller, request).await)
         }
         Request::CreatePartitions(request) => {
-            Response::CreatePartitions(admin::grow(caller, request).await)
+            Response::CreatePartitions(admin::create_partitions(caller, request).await)
         }
         Request::DescribeConfigs(request) => {
             Response::DescribeConfigs(configs::describe(caller, request))
         }
-        Request::IncrementalAlterConfigs(request) => {
-            Response::IncrementalAlterConfigs(alter_configs::change(caller, request).await)
-        }
+        Request::IncrementalAlterConfigs(request) => Response::IncrementalAlterConfigs(
+            alter_configs::alter_incrementally(caller, request).await,
+        ),
         Request::AlterConfigs(request) => {
             Response::AlterConfigs(alter_configs::replace(caller, request).await)
         }

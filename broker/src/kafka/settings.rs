@@ -17,12 +17,12 @@ pub(super) enum Operation<'a> {
 }
 
 /// Parses the settings of a new topic. If a key is repeated, the last value wins.
-pub(super) fn read<'a>(
+pub(super) fn parse<'a>(
     caller: &Caller,
-    given: impl Iterator<Item = (&'a str, Option<&'a str>)>,
+    configs: impl Iterator<Item = (&'a str, Option<&'a str>)>,
 ) -> Result<TopicConfig, BrokerError> {
     let mut values = BTreeMap::new();
-    for (name, value) in given {
+    for (name, value) in configs {
         let value = value.ok_or_else(|| rejected(name, "is null; give a value"))?;
         values.insert(name, Operation::Set(value));
     }
@@ -39,7 +39,7 @@ pub(super) fn apply(
     for &(name, operation) in changes {
         match operation {
             // Tools write back what they have read, and a native value may be outside Kafka's range.
-            Operation::Set(value) if own(&config, name).as_deref() == Some(value) => {}
+            Operation::Set(value) if override_value(&config, name).as_deref() == Some(value) => {}
             Operation::Set(value) => config.set_kafka(name, value)?,
             Operation::Delete => config.delete_kafka(name),
             Operation::Append(items) => config.append_kafka(name, items)?,
@@ -67,7 +67,8 @@ fn check_tier(topic: Option<&Topic>, config: &TopicConfig) -> Result<(), BrokerE
     let partitions = topic.iter().flat_map(|topic| &topic.partitions);
     let mut heads = partitions.filter_map(|partition| partition.tier);
     let deletes = |it: &TopicConfig| {
-        it.tiering == Some(false) && own(it, DELETE_ON_DISABLE).as_deref() == Some("true")
+        it.tiering == Some(false)
+            && override_value(it, DELETE_ON_DISABLE).as_deref() == Some("true")
     };
     if deletes(config) && !before.is_some_and(deletes) && heads.any(|head| head.start < head.end) {
         let problem = "cannot be true while the tier has records of this topic, which stay until they \
@@ -77,7 +78,7 @@ fn check_tier(topic: Option<&Topic>, config: &TopicConfig) -> Result<(), BrokerE
     Ok(())
 }
 
-pub(super) fn own(config: &TopicConfig, name: &str) -> Option<String> {
+pub(super) fn override_value(config: &TopicConfig, name: &str) -> Option<String> {
     config.kafka_value(KafkaKey::find(name)?)
 }
 

@@ -86,14 +86,15 @@ fn limit_files(root: &Path) -> Vec<PathBuf> {
         };
         // Without a cgroup namespace, the group's path starts with the mounted group. With one it
         // may start with "/..", and the mount point is then the nearest visible group.
-        let below = Path::new(group)
+        let relative = Path::new(group)
             .strip_prefix(&mount.group)
             .unwrap_or(Path::new(""));
         let point = root.join(mount.point.trim_start_matches('/'));
         let within = |dir: &&Path| dir.starts_with(&point);
-        let own = point.join(below);
+        let own_dir = point.join(relative);
         files.extend(
-            own.ancestors()
+            own_dir
+                .ancestors()
                 .take_while(within)
                 .map(|dir| dir.join(mount.limit_name)),
         );
@@ -103,7 +104,7 @@ fn limit_files(root: &Path) -> Vec<PathBuf> {
 
 /// Parses a line of mountinfo: `36 35 98:0 /group /point opts ... - type source superopts`.
 fn mount(line: &str) -> Option<Mount> {
-    let (place, kind) = line.split_once(" - ")?;
+    let (mount_fields, kind) = line.split_once(" - ")?;
     let mut kind = kind.split(' ');
     let limit_name = match (kind.next()?, kind.next_back()?) {
         ("cgroup2", _) => "memory.max",
@@ -112,11 +113,11 @@ fn mount(line: &str) -> Option<Mount> {
         }
         _ => return None,
     };
-    let mut place = place.split(' ').skip(3);
+    let mut mount_fields = mount_fields.split(' ').skip(3);
     Some(Mount {
         limit_name,
-        group: place.next()?.to_owned(),
-        point: place.next()?.to_owned(),
+        group: mount_fields.next()?.to_owned(),
+        point: mount_fields.next()?.to_owned(),
     })
 }
 
@@ -125,11 +126,11 @@ fn mount(line: &str) -> Option<Mount> {
 fn own_group<'a>(line: &'a str, mount: &Mount) -> Option<&'a str> {
     let mut fields = line.splitn(3, ':');
     let (number, controllers, group) = (fields.next()?, fields.next()?, fields.next()?);
-    let ours = match mount.limit_name {
+    let is_match = match mount.limit_name {
         "memory.max" => number == "0" && controllers.is_empty(),
         _ => controllers
             .split(',')
             .any(|controller| controller == "memory"),
     };
-    ours.then_some(group)
+    is_match.then_some(group)
 }

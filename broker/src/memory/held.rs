@@ -5,28 +5,28 @@ use std::sync::Arc;
 use bytes::Bytes;
 use parking_lot::Mutex;
 
-use super::AnswerMemory;
+use super::ResponseMemory;
 
 /// The reservations of the messages that make up a response's next bytes.
 ///
 /// A transport may accept a whole message and request the next, however little its peer reads. The
 /// bytes themselves therefore hold the memory, until the last of them is sent or dropped.
 #[derive(Clone, Default)]
-pub struct Held(Arc<Mutex<Messages>>);
+pub struct HeldMemory(Arc<Mutex<Messages>>);
 
 #[derive(Default)]
 struct Messages {
-    memory: Vec<Arc<AnswerMemory>>,
+    memory: Vec<Arc<ResponseMemory>>,
     /// Whether any of their bytes were handed to the transport. If so, all have been by the time
     /// the next message arrives.
-    have_left: bool,
+    is_sent: bool,
 }
 
-impl Held {
+impl HeldMemory {
     /// Adds a message's reservation. Call it before the message is given to the transport.
-    pub fn hold(&self, memory: AnswerMemory) {
+    pub fn hold(&self, memory: ResponseMemory) {
         let mut messages = self.0.lock();
-        if std::mem::take(&mut messages.have_left) {
+        if std::mem::take(&mut messages.is_sent) {
             messages.memory.clear();
         }
         messages.memory.push(Arc::new(memory));
@@ -34,17 +34,17 @@ impl Held {
 
     /// Drops these references once all bytes are handed over, which then hold the memory
     /// themselves.
-    pub fn let_go(&self) {
+    pub fn release(&self) {
         *self.0.lock() = Messages::default();
     }
 
     /// Wraps `bytes` so that they hold the reservations.
-    pub fn tie(&self, bytes: Bytes) -> Bytes {
+    pub fn attach(&self, bytes: Bytes) -> Bytes {
         let mut messages = self.0.lock();
         if messages.memory.is_empty() {
             return bytes;
         }
-        messages.have_left = true;
+        messages.is_sent = true;
         Bytes::from_owner(HeldBytes {
             bytes,
             _memory: messages.memory.clone(),
@@ -54,7 +54,7 @@ impl Held {
 
 struct HeldBytes {
     bytes: Bytes,
-    _memory: Vec<Arc<AnswerMemory>>,
+    _memory: Vec<Arc<ResponseMemory>>,
 }
 
 impl AsRef<[u8]> for HeldBytes {

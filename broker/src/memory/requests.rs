@@ -13,17 +13,17 @@ pub struct Ingest(Share);
 
 /// The memory budget for the cluster's internal requests. Clients cannot exhaust it.
 #[derive(Clone)]
-pub struct Peers(Share);
+pub struct PeerBudget(Share);
 
 /// One follower's in-flight data is limited to the budget divided by this, so that a few stalled
 /// followers cannot block the others.
-const FOLLOWERS_PART: usize = 8;
+const FOLLOWER_BUDGET_DIVISOR: usize = 8;
 
-impl Peers {
+impl PeerBudget {
     /// Reserves up to `bytes` for a response to a follower, and returns the allowed size. `None` if
     /// the budget is exhausted.
     pub fn for_follower(&self, bytes: usize) -> Option<(usize, OwnedSemaphorePermit)> {
-        let bytes = bytes.min(self.0.bytes() / FOLLOWERS_PART);
+        let bytes = bytes.min(self.0.bytes() / FOLLOWER_BUDGET_DIVISOR);
         Some((bytes, self.0.try_take(bytes)?))
     }
 }
@@ -47,4 +47,4 @@ macro_rules! requests {
     };
 }
 
-requests!(Ingest Peers);
+requests!(Ingest PeerBudget);

@@ -8,7 +8,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 #[derive(Clone)]
 pub(super) struct Share {
     bytes: usize,
-    left: Arc<Semaphore>,
+    available: Arc<Semaphore>,
 }
 
 impl Share {
@@ -17,7 +17,7 @@ impl Share {
         let bytes = bytes.min(Semaphore::MAX_PERMITS);
         Share {
             bytes,
-            left: Arc::new(Semaphore::new(bytes)),
+            available: Arc::new(Semaphore::new(bytes)),
         }
     }
 
@@ -26,18 +26,18 @@ impl Share {
     }
 
     pub(super) fn used_bytes(&self) -> usize {
-        self.bytes - self.left.available_permits()
+        self.bytes - self.available.available_permits()
     }
 
     /// Waits for `bytes` of memory. A request for more than the whole share gets all of it.
     pub(super) async fn take(&self, bytes: usize) -> OwnedSemaphorePermit {
         let permits = u32::try_from(bytes.min(self.bytes)).unwrap_or(u32::MAX);
-        let taken = self.left.clone().acquire_many_owned(permits).await;
+        let taken = self.available.clone().acquire_many_owned(permits).await;
         taken.expect("a share is never closed")
     }
 
     pub(super) fn try_take(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {
         let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
-        self.left.clone().try_acquire_many_owned(permits).ok()
+        self.available.clone().try_acquire_many_owned(permits).ok()
     }
 }

@@ -27,7 +27,7 @@ pub const IN_FLIGHT_BYTES_MIN: u64 = 16 * MIB;
 
 /// The request memory divided by this is kept for the cluster's internal requests: half for
 /// replication, half for forwarded requests.
-const PEERS_PART: u64 = 4;
+const PEERS_DIVISOR: u64 = 4;
 
 /// Percentage of the memory left after all minimums that produce and fetch each get.
 const SHARE_PERCENT: u64 = 30;
@@ -75,7 +75,7 @@ impl fmt::Display for LimitSource {
 
 /// The settings that determine the minimum memory.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Needs {
+pub struct MemoryNeeds {
     /// Maximum number of partitions on this broker.
     pub partitions_max: u64,
     /// Maximum number of concurrent client connections.
@@ -133,7 +133,7 @@ pub struct MemorySplit {
     in_flight_bytes.div_ceil(MIB),
     tier_bytes.div_ceil(MIB)
 )]
-pub struct TooSmall {
+pub struct MemoryLimitTooSmall {
     pub limit: MemoryLimit,
     /// The smallest limit that these settings allow.
     pub minimum_bytes: u64,
@@ -156,7 +156,10 @@ impl MemorySplit {
     ///
     /// # Errors
     /// When the parts do not fit.
-    pub fn divide(limit: &MemoryLimit, needs: &Needs) -> Result<MemorySplit, TooSmall> {
+    pub fn divide(
+        limit: &MemoryLimit,
+        needs: &MemoryNeeds,
+    ) -> Result<MemorySplit, MemoryLimitTooSmall> {
         let partitions_bytes = needs.partitions_max * PARTITION_BYTES;
         let connections_bytes = needs.connections_max * CONNECTION_BYTES;
         let produce_bytes_min = IN_FLIGHT_BYTES_MIN.max(4 * needs.message_bytes_max);
@@ -165,8 +168,8 @@ impl MemorySplit {
         let tier_bytes = needs.tier_cache_bytes + needs.tier_uploads * UPLOAD_BYTES;
         let minimum_bytes =
             BASELINE_BYTES + partitions_bytes + connections_bytes + in_flight_bytes + tier_bytes;
-        let Some(left) = limit.bytes.checked_sub(minimum_bytes) else {
-            return Err(TooSmall {
+        let Some(remainder) = limit.bytes.checked_sub(minimum_bytes) else {
+            return Err(MemoryLimitTooSmall {
                 limit: limit.clone(),
                 minimum_bytes,
                 partitions_bytes,
@@ -175,11 +178,11 @@ impl MemorySplit {
                 tier_bytes,
             });
         };
-        let share = left / 100 * SHARE_PERCENT;
+        let share = remainder / 100 * SHARE_PERCENT;
         let requests_bytes = produce_bytes_min + share;
-        let peers_bytes = requests_bytes / PEERS_PART;
-        let followers_extra = left / 100 * FOLLOWERS_PERCENT;
-        let groups_extra = left / 100 * GROUPS_PERCENT;
+        let peers_bytes = requests_bytes / PEERS_DIVISOR;
+        let followers_extra = remainder / 100 * FOLLOWERS_PERCENT;
+        let groups_extra = remainder / 100 * GROUPS_PERCENT;
         Ok(MemorySplit {
             limit: limit.clone(),
             baseline_bytes: BASELINE_BYTES - FOLLOWERS_BYTES_MIN - GROUPS_BYTES_MIN,
@@ -191,7 +194,7 @@ impl MemorySplit {
             fetch_bytes: fetch_bytes_min + share,
             followers_bytes: FOLLOWERS_BYTES_MIN + followers_extra,
             groups_bytes: GROUPS_BYTES_MIN + groups_extra,
-            unassigned_bytes: left - 2 * share - followers_extra - groups_extra,
+            unassigned_bytes: remainder - 2 * share - followers_extra - groups_extra,
         })
     }
 

@@ -3,7 +3,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-use super::{LimitSource, MemoryLimit, MemorySplit, Needs};
+use super::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit};
 use crate::limits::{GIB, MIB};
 
 /// Builds a fake root directory with 8 GiB of memory and these files.
@@ -45,34 +45,34 @@ const V1_MOUNTS: (&str, &str) = (
 
 #[test]
 fn a_v2_limit_in_a_container_is_at_the_mount_point() {
-    let own = ("proc/self/cgroup", "0::/\n");
+    let cgroup = ("proc/self/cgroup", "0::/\n");
     let max = ("sys/fs/cgroup/memory.max", "536870912\n");
-    check_limit(&[V2_MOUNT, own, max], 512 * MIB, Some(max.0));
+    check_limit(&[V2_MOUNT, cgroup, max], 512 * MIB, Some(max.0));
 }
 
 #[test]
 fn a_v2_group_outside_of_the_namespace_falls_back_to_the_mount_point() {
-    let own = ("proc/self/cgroup", "0::/../other\n");
+    let cgroup = ("proc/self/cgroup", "0::/../other\n");
     let max = ("sys/fs/cgroup/memory.max", "536870912\n");
-    check_limit(&[V2_MOUNT, own, max], 512 * MIB, Some(max.0));
+    check_limit(&[V2_MOUNT, cgroup, max], 512 * MIB, Some(max.0));
 }
 
 #[test]
-fn the_tightest_limit_of_all_ancestors_counts() {
-    let own = ("proc/self/cgroup", "0::/kubepods/pod1/main\n");
+fn the_tightest_limit_of_all_ancestors_applies() {
+    let cgroup = ("proc/self/cgroup", "0::/kubepods/pod1/main\n");
     let outer = ("sys/fs/cgroup/kubepods/memory.max", "1073741824\n");
     let middle = ("sys/fs/cgroup/kubepods/pod1/memory.max", "268435456\n");
     let inner = ("sys/fs/cgroup/kubepods/pod1/main/memory.max", "max\n");
     check_limit(
-        &[V2_MOUNT, own, outer, middle, inner],
+        &[V2_MOUNT, cgroup, outer, middle, inner],
         256 * MIB,
         Some(middle.0),
     );
 }
 
 #[test]
-fn a_v1_limit_is_found_beside_an_empty_v2_hierarchy() {
-    let own = (
+fn a_v1_limit_is_found_next_to_an_empty_v2_hierarchy() {
+    let cgroup = (
         "proc/self/cgroup",
         "5:cpu,cpuacct:/x\n4:memory:/box/1\n0::/\n",
     );
@@ -84,31 +84,31 @@ fn a_v1_limit_is_found_beside_an_empty_v2_hierarchy() {
         "sys/fs/cgroup/memory/memory.limit_in_bytes",
         "9223372036854771712\n",
     );
-    check_limit(&[V1_MOUNTS, own, max, outer], GIB, Some(max.0));
+    check_limit(&[V1_MOUNTS, cgroup, max, outer], GIB, Some(max.0));
 }
 
 #[test]
-fn a_v1_mount_of_the_own_group_is_not_entered_twice() {
+fn a_v1_group_that_is_the_mount_root_is_not_appended_again() {
     let mounts = (
         "proc/self/mountinfo",
         "35 31 0:32 /docker/ab /sys/fs/cgroup/memory ro - cgroup cgroup rw,memory\n",
     );
-    let own = ("proc/self/cgroup", "4:memory:/docker/ab\n");
+    let cgroup = ("proc/self/cgroup", "4:memory:/docker/ab\n");
     let max = ("sys/fs/cgroup/memory/memory.limit_in_bytes", "1073741824\n");
-    check_limit(&[mounts, own, max], GIB, Some(max.0));
+    check_limit(&[mounts, cgroup, max], GIB, Some(max.0));
 }
 
 #[test]
-fn without_a_limit_half_of_the_machine_counts() {
+fn without_a_limit_half_of_the_machines_memory_is_used() {
     check_limit(&[], 4 * GIB, None);
-    let own = ("proc/self/cgroup", "0::/\n");
+    let cgroup = ("proc/self/cgroup", "0::/\n");
     check_limit(
-        &[V2_MOUNT, own, ("sys/fs/cgroup/memory.max", "max\n")],
+        &[V2_MOUNT, cgroup, ("sys/fs/cgroup/memory.max", "max\n")],
         4 * GIB,
         None,
     );
     check_limit(
-        &[V2_MOUNT, own, ("sys/fs/cgroup/memory.max", "damaged")],
+        &[V2_MOUNT, cgroup, ("sys/fs/cgroup/memory.max", "damaged")],
         4 * GIB,
         None,
     );
@@ -124,7 +124,7 @@ fn without_a_limit_half_of_the_machine_counts() {
 }
 
 #[test]
-fn where_proc_is_not_mounted_the_kernel_is_asked() {
+fn without_proc_the_total_comes_from_sysinfo() {
     let root = tempfile::tempdir().unwrap();
     let limit = MemoryLimit::detect(root.path()).unwrap();
     assert!(limit.bytes > 16 * MIB, "{limit:?}");
@@ -144,7 +144,7 @@ fn this_machine_has_a_limit() {
     assert!(limit.bytes > 16 * MIB, "{limit:?}");
 }
 
-const DEFAULTS: Needs = Needs {
+const DEFAULTS: MemoryNeeds = MemoryNeeds {
     partitions_max: 10_000,
     connections_max: 2_000,
     message_bytes_max: MIB,
@@ -169,21 +169,21 @@ fn check_split(limit_mib: u64, expected: (u64, u64, u64)) {
         "the parts of {limit_mib} MiB add up"
     );
     assert_eq!(split.partitions_bytes, 10_000 * 8192);
-    let found = (
+    let actual = (
         split.produce_bytes + split.peers_bytes,
         split.fetch_bytes,
         split.unassigned_bytes,
     );
     assert!(split.peers_bytes >= MIB, "clients cannot take all of it");
     assert_eq!(
-        (found.0 / MIB, found.1 / MIB, found.2 / MIB),
+        (actual.0 / MIB, actual.1 / MIB, actual.2 / MIB),
         expected,
         "of {limit_mib} MiB"
     );
 }
 
 #[test]
-fn what_the_minima_leave_is_shared() {
+fn memory_above_the_minimums_is_shared() {
     check_split(221, (16, 32, 0));
     check_split(256, (26, 42, 7));
     check_split(512, (103, 119, 58));
@@ -211,16 +211,16 @@ fn followers_and_groups_have_a_share_at_every_limit() {
 }
 
 #[test]
-fn large_batches_and_fetches_raise_the_minima() {
-    let needs = Needs {
+fn large_batches_and_fetches_raise_the_minimums() {
+    let needs = MemoryNeeds {
         message_bytes_max: 8 * MIB,
         fetch_bytes_max: 64 * MIB,
         ..DEFAULTS
     };
-    let least = MemorySplit::divide(&limit(0), &needs)
+    let minimum = MemorySplit::divide(&limit(0), &needs)
         .unwrap_err()
         .minimum_bytes;
-    let split = MemorySplit::divide(&limit(least), &needs).unwrap();
+    let split = MemorySplit::divide(&limit(minimum), &needs).unwrap();
     assert_eq!(
         (split.produce_bytes + split.peers_bytes, split.fetch_bytes),
         (32 * MIB, 128 * MIB)
@@ -229,8 +229,8 @@ fn large_batches_and_fetches_raise_the_minima() {
 }
 
 #[test]
-fn a_tier_takes_its_cache_and_its_uploads_off_what_is_shared() {
-    let needs = Needs {
+fn the_tier_cache_and_uploads_reduce_the_shared_memory() {
+    let needs = MemoryNeeds {
         tier_cache_bytes: 16 * MIB,
         tier_uploads: 2,
         ..DEFAULTS
@@ -242,15 +242,15 @@ fn a_tier_takes_its_cache_and_its_uploads_off_what_is_shared() {
 }
 
 #[test]
-fn one_byte_below_the_minimum_is_refused_by_name() {
-    let least = MemorySplit::divide(&limit(0), &DEFAULTS)
+fn a_limit_below_the_minimum_is_rejected_with_the_settings_to_change() {
+    let minimum = MemorySplit::divide(&limit(0), &DEFAULTS)
         .unwrap_err()
         .minimum_bytes;
-    assert!(MemorySplit::divide(&limit(least), &DEFAULTS).is_ok());
-    let refused = MemorySplit::divide(&limit(128 * MIB), &DEFAULTS).unwrap_err();
-    assert_eq!(refused.minimum_bytes, least);
+    assert!(MemorySplit::divide(&limit(minimum), &DEFAULTS).is_ok());
+    let rejected = MemorySplit::divide(&limit(128 * MIB), &DEFAULTS).unwrap_err();
+    assert_eq!(rejected.minimum_bytes, minimum);
     assert_eq!(
-        refused.to_string(),
+        rejected.to_string(),
         "the memory limit of 128 MiB (/cg/memory.max) is too small: these settings need at least \
          221 MiB (32 MiB for the process, 79 MiB for limits.partitions_max, 63 MiB for \
          limits.connections_max, 48 MiB for batches in flight, 0 MiB for the tier). Raise the limit, \

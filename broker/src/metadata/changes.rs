@@ -13,7 +13,7 @@ pub(crate) struct Changes {
     /// Partitions of which the broker now holds a replica.
     pub(super) opened: Vec<PartitionKey>,
     /// Existing partitions of which the broker no longer holds a replica.
-    pub(super) taken_away: Vec<PartitionKey>,
+    pub(super) removed: Vec<PartitionKey>,
     /// Partitions in which the broker's role has changed, for example its epoch or its peers.
     pub(super) roles: Vec<PartitionKey>,
     /// Topics whose settings have changed.
@@ -29,59 +29,59 @@ pub(crate) struct Changes {
 }
 
 /// The two images being compared for one broker.
-struct Between<'a> {
+struct ImagePair<'a> {
     before: &'a Image,
     after: &'a Image,
-    own: BrokerId,
+    own_id: BrokerId,
     /// Whether the brokers or the feature level have changed, which can change the role in an
     /// unchanged partition.
-    has_other_peers: bool,
+    have_peers_changed: bool,
 }
 
 impl Changes {
-    pub(super) fn between(before: &Image, after: &Image, own: BrokerId) -> Changes {
+    pub(super) fn diff(before: &Image, after: &Image, own_id: BrokerId) -> Changes {
         let mut changes = Changes::default();
-        let between = Between {
+        let images = ImagePair {
             before,
             after,
-            own,
-            has_other_peers: peers(before) != peers(after)
+            own_id,
+            have_peers_changed: peers(before) != peers(after)
                 || before.feature_level() != after.feature_level(),
         };
         // The feature level determines the producer limit.
         let same_defaults = before.topic_defaults() == after.topic_defaults()
             && (before.feature_level() >= KAFKA_LEVEL) == (after.feature_level() >= KAFKA_LEVEL);
-        let all_same = same_defaults && !between.has_other_peers;
+        let all_same = same_defaults && !images.have_peers_changed;
         for topic in after.all_topics() {
             match before.topic_by_id(topic.id) {
                 // Images share unchanged topics.
-                Some(known) if std::ptr::eq(known, topic) && all_same => {}
-                known => {
-                    let configured = known.is_some_and(|known| {
-                        let in_sync = (known.min_in_sync(), topic.min_in_sync());
-                        !same_defaults || known.config != topic.config || in_sync.0 != in_sync.1
+                Some(previous) if std::ptr::eq(previous, topic) && all_same => {}
+                previous => {
+                    let configured = previous.is_some_and(|previous| {
+                        let in_sync = (previous.min_in_sync(), topic.min_in_sync());
+                        !same_defaults || previous.config != topic.config || in_sync.0 != in_sync.1
                     });
                     if configured {
                         changes.configured.push(topic.id);
                         changes.topology = true;
                     }
-                    changes.topic(&between, known, topic);
+                    changes.diff_topic(&images, previous, topic);
                 }
             }
         }
-        let gone = |topic: &&Topic| after.topic_by_id(topic.id).is_none();
-        for topic in before.all_topics().filter(gone) {
+        let is_deleted = |topic: &&Topic| after.topic_by_id(topic.id).is_none();
+        for topic in before.all_topics().filter(is_deleted) {
             changes.topology = true;
             let mut partitions = topic.partitions.iter();
-            if partitions.any(|partition| partition.replicas.contains(&own)) {
+            if partitions.any(|partition| partition.replicas.contains(&own_id)) {
                 let partitions = topic.partitions.len() as u32;
                 changes.deleted.push((topic.id, partitions));
             }
         }
-        changes.unseen = changes.unseen(&between);
+        changes.unseen = changes.unseen(&images);
         let brokers = |image: &Image| -> Vec<_> {
             let registered = image.brokers();
-            let facts = |broker: &Broker| {
+            let client_view = |broker: &Broker| {
                 (
                     broker.peer(),
                     broker.fenced,
@@ -89,53 +89,57 @@ impl Changes {
                     broker.addresses.clone(),
                 )
             };
-            registered.map(facts).collect()
+            registered.map(client_view).collect()
         };
         changes.topology |= brokers(before) != brokers(after);
         changes
     }
 
     /// Whether there are files to unlink or deletions to confirm.
-    pub(super) fn leave_files(&self) -> bool {
+    pub(super) fn needs_cleanup(&self) -> bool {
         !self.deleted.is_empty() || !self.unseen.is_empty()
     }
 
     /// Returns the topics created and deleted between the images. Startup finds all of them anyway,
     /// and a single command cannot do both.
-    fn unseen(&self, between: &Between<'_>) -> Vec<TopicId> {
-        let Between {
-            before, after, own, ..
-        } = between;
+    fn unseen(&self, images: &ImagePair<'_>) -> Vec<TopicId> {
+        let ImagePair {
+            before,
+            after,
+            own_id,
+            ..
+        } = images;
         let (since, revision) = (before.revision().0, after.revision().0);
         if since == 0 || revision <= since + 1 {
             return Vec::new();
         }
-        let known: BTreeSet<TopicId> = before.deleted_topics().map(|(id, _)| id).collect();
+        let already_deleted: BTreeSet<TopicId> =
+            before.deleted_topics().map(|(id, _)| id).collect();
         let is_deleted = |id| self.deleted.iter().any(|(deleted, _)| *deleted == id);
         let unconfirmed = after.deleted_topics();
         unconfirmed
-            .filter(|(id, gone)| gone.brokers.contains(own) && !known.contains(id))
+            .filter(|(id, marker)| marker.brokers.contains(own_id) && !already_deleted.contains(id))
             .map(|(id, _)| id)
             .filter(|id| !is_deleted(*id))
             .collect()
     }
 
-    fn topic(&mut self, between: &Between<'_>, before: Option<&Topic>, after: &Topic) {
+    fn diff_topic(&mut self, images: &ImagePair<'_>, before: Option<&Topic>, after: &Topic) {
         for (index, partition) in (0..).zip(&after.partitions) {
             let key = after.id.partition(PartitionIdx(index));
-            let known = before.and_then(|before| before.partitions.get(index as usize));
-            self.partition(between, key, known, partition);
+            let previous = before.and_then(|before| before.partitions.get(index as usize));
+            self.diff_partition(images, key, previous, partition);
         }
     }
 
-    fn partition(
+    fn diff_partition(
         &mut self,
-        between: &Between<'_>,
+        images: &ImagePair<'_>,
         key: PartitionKey,
         before: Option<&Partition>,
         after: &Partition,
     ) {
-        let is_here = after.replicas.contains(&between.own);
+        let is_here = after.replicas.contains(&images.own_id);
         let Some(before) = before else {
             self.topology = true;
             if is_here {
@@ -144,15 +148,15 @@ impl Changes {
             return;
         };
         self.topology |= (before.leader, before.epoch) != (after.leader, after.epoch);
-        match (before.replicas.contains(&between.own), is_here) {
+        match (before.replicas.contains(&images.own_id), is_here) {
             (false, false) => return,
             (false, true) => return self.opened.push(key),
-            (true, false) => return self.taken_away.push(key),
+            (true, false) => return self.removed.push(key),
             (true, true) => {}
         }
-        if (between.has_other_peers || before != after)
-            && Role::of(between.before, before, between.own)
-                != Role::of(between.after, after, between.own)
+        if (images.have_peers_changed || before != after)
+            && Role::of(images.before, before, images.own_id)
+                != Role::of(images.after, after, images.own_id)
         {
             self.roles.push(key);
         }
@@ -165,8 +169,8 @@ impl Changes {
 /// Returns the state of other brokers that leaders receive.
 fn peers(image: &Image) -> Vec<impl PartialEq> {
     let registered = image.brokers();
-    let facts = |broker: &Broker| (broker.id, broker.epoch, broker.fenced);
-    registered.map(facts).collect()
+    let peer_state = |broker: &Broker| (broker.id, broker.epoch, broker.fenced);
+    registered.map(peer_state).collect()
 }
 
 #[cfg(test)]
@@ -225,7 +229,7 @@ mod tests {
     fn after(image: &Image, command: &Command) -> Changes {
         let mut after = image.clone();
         after.apply(command).unwrap();
-        Changes::between(image, &after, OWN)
+        Changes::diff(image, &after, OWN)
     }
 
     fn key(index: u32) -> PartitionKey {
@@ -233,11 +237,11 @@ mod tests {
     }
 
     #[test]
-    fn a_start_opens_all_that_the_broker_leads() {
-        let changes = Changes::between(&Image::default(), &cluster(), OWN);
+    fn startup_opens_all_local_partitions() {
+        let changes = Changes::diff(&Image::default(), &cluster(), OWN);
         assert_eq!(changes.opened, [key(0), key(1)]);
         assert!(changes.topology);
-        let other = Changes::between(&Image::default(), &cluster(), BrokerId(2));
+        let other = Changes::diff(&Image::default(), &cluster(), BrokerId(2));
         assert!(other.opened.is_empty());
     }
 
@@ -273,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_topic_that_came_and_went_unseen_is_confirmed_to_be_gone() {
+    fn the_deletion_of_a_topic_that_was_never_seen_is_confirmed() {
         let image = cluster();
         let mut after = image.clone();
         let (id, tiered) = (TopicId(Uuid::from_u128(9)), false);
@@ -292,13 +296,13 @@ mod tests {
             let delete = DeleteTopic { id, tiered };
             after.apply(&Command::DeleteTopic(delete)).unwrap();
         }
-        let changes = Changes::between(&image, &after, OWN);
+        let changes = Changes::diff(&image, &after, OWN);
         assert_eq!(changes.unseen, [id]);
         assert_eq!(changes.deleted, [(TOPIC, 2)]);
     }
 
     #[test]
-    fn clients_are_not_woken_for_heads_of_the_tier_and_signs_of_life() {
+    fn tier_heads_and_incarnation_confirmations_do_not_wake_clients() {
         let image = cluster();
         let head = TierHeadCommit {
             partition: key(1),

@@ -14,8 +14,8 @@ use tokio::runtime::Handle;
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::time::timeout;
 
-use super::failure::{Failure, StopsOnPanic};
-use super::member::{FromOthers, Member, MemberParts};
+use super::failure::{Failure, PanicGuard};
+use super::member::{Member, MemberEvent, MemberParts};
 use super::{Proposal, Reply};
 use crate::error::BrokerError;
 use crate::limits::{METADATA_COMMANDS_PER_GROUP_MAX, QUORUM_TICK};
@@ -24,33 +24,33 @@ use crate::storage::Storage;
 /// The backend that orders commands.
 pub(super) enum Backend {
     /// A local backend, for a single broker.
-    Alone(Box<LocalBackend>),
+    Local(Box<LocalBackend>),
     /// The quorum of several brokers.
     Quorum(Box<Member>),
 }
 
 /// Everything that a single broker needs to found a quorum when another broker joins.
-pub(super) struct Founding {
+pub(super) struct QuorumBootstrap {
     pub(super) disk: Arc<dyn Disk>,
     /// This broker's registration. It is proposed again, because below feature level 3 clusters
     /// store no addresses.
-    pub(super) own: RegisterBroker,
+    pub(super) registration: RegisterBroker,
     pub(super) parts: MemberParts,
 }
 
 pub(super) struct Driver {
     pub(super) backend: Backend,
     /// `None` if there is no route to other brokers.
-    pub(super) founding: Option<Founding>,
+    pub(super) bootstrap: Option<QuorumBootstrap>,
     pub(super) failure: Arc<Failure>,
     pub(super) image: Arc<ArcSwap<Image>>,
     /// Notifies the reconciler of a new image.
-    pub(super) news: Sender<()>,
+    pub(super) image_changed: Sender<()>,
 }
 
 impl Driver {
     pub(super) fn run(mut self, mut mailbox: UnboundedReceiver<Proposal>, runtime: Option<Handle>) {
-        let _guard = StopsOnPanic(self.failure.clone(), "metadata");
+        let _guard = PanicGuard(self.failure.clone(), "metadata");
         // No retry after a failed write or sync.
         while self.failure.reason().is_none() {
             let first = match (&self.backend, &runtime) {
@@ -74,8 +74,8 @@ impl Driver {
             for proposal in first.into_iter().chain(rest) {
                 match proposal {
                     Proposal::Command { command, reply } => group.push((*command, reply)),
-                    Proposal::FromOthers(from_others) => self.take(from_others),
-                    Proposal::Claimed { by, broker } => self.stop_if_alone(by, broker),
+                    Proposal::Quorum(event) => self.handle_event(event),
+                    Proposal::Claimed { by, broker } => self.stop_if_single_broker(by, broker),
                     Proposal::Stop { done } => stop = Some(done),
                 }
             }
@@ -88,23 +88,23 @@ impl Driver {
         }
     }
 
-    fn take(&mut self, from_others: FromOthers) {
-        match (&mut self.backend, from_others, self.failure.storage.get()) {
-            (Backend::Quorum(member), from_others, _) => member.take(from_others),
+    fn handle_event(&mut self, event: MemberEvent) {
+        match (&mut self.backend, event, self.failure.storage.get()) {
+            (Backend::Quorum(member), event, _) => member.handle_event(event),
             // Continuing alone would split the cluster in two.
-            (Backend::Alone(_), FromOthers::Input(_), Some(storage)) => storage.give_up(
+            (Backend::Local(_), MemberEvent::Input(_), Some(storage)) => storage.abort(
                 "other brokers know this broker as a member of their cluster, but its data \
                  directory is from before they joined; replace the broker with an empty data \
                  directory",
             ),
-            (Backend::Alone(_), ..) => {}
+            (Backend::Local(_), ..) => {}
         }
     }
 
     /// A broker that lost its disk and restarted with `--form` would serve an empty cluster to the old one's clients.
-    fn stop_if_alone(&self, cluster: ClusterId, broker: BrokerId) {
-        if let (Backend::Alone(_), Some(storage)) = (&self.backend, self.failure.storage.get()) {
-            storage.give_up(&format!(
+    fn stop_if_single_broker(&self, cluster: ClusterId, broker: BrokerId) {
+        if let (Backend::Local(_), Some(storage)) = (&self.backend, self.failure.storage.get()) {
+            storage.abort(&format!(
                 "brokers of cluster {cluster} know this address as their broker {broker}, but the data directory \
                  belongs to another cluster; if this broker lost its disk, run `headwater broker replace {broker}` and \
                  start it with an empty data directory and join instead of --form; otherwise stop those brokers"
@@ -113,67 +113,70 @@ impl Driver {
     }
 
     fn propose(&mut self, group: Vec<(Command, Reply)>) {
-        if let Err(error) = self.found_if_joined(&group) {
-            return self.failed(&error, group.into_iter().map(|(_, reply)| reply));
+        if let Err(error) = self.bootstrap_quorum_on_join(&group) {
+            return self.handle_failure(&error, group.into_iter().map(|(_, reply)| reply));
         }
         match &mut self.backend {
-            Backend::Alone(alone) => {
+            Backend::Local(local) => {
                 let (commands, replies): (Vec<Command>, Vec<Reply>) = group.into_iter().unzip();
-                match with_reserve(&self.failure.storage, || alone.propose_all(&commands)) {
+                match with_reserve(&self.failure.storage, || local.propose_all(&commands)) {
                     Ok(results) => {
-                        publish(alone.image(), &self.image, &self.news);
+                        publish(local.image(), &self.image, &self.image_changed);
                         for (reply, result) in replies.into_iter().zip(results) {
                             drop(reply.send(result.map_err(BrokerError::from)));
                         }
                     }
-                    Err(error) => self.failed(&error, replies),
+                    Err(error) => self.handle_failure(&error, replies),
                 }
             }
             Backend::Quorum(member) => {
                 for (command, reply) in group {
                     member.propose(&command, reply);
                 }
-                match with_reserve(&self.failure.storage, || member.turn()) {
+                match with_reserve(&self.failure.storage, || member.step()) {
                     Ok(()) => {
-                        publish(member.image(), &self.image, &self.news);
-                        member.answer();
+                        publish(member.image(), &self.image, &self.image_changed);
+                        member.send_replies();
                     }
-                    Err(error) => self.failed(&error, []),
+                    Err(error) => self.handle_failure(&error, []),
                 }
             }
         }
     }
 
     /// Converts the local backend into a quorum when another broker first registers.
-    fn found_if_joined(&mut self, group: &[(Command, Reply)]) -> Result<(), MetadataError> {
-        let (Backend::Alone(alone), Some(founding)) = (&mut self.backend, &self.founding) else {
+    fn bootstrap_quorum_on_join(
+        &mut self,
+        group: &[(Command, Reply)],
+    ) -> Result<(), MetadataError> {
+        let (Backend::Local(local), Some(bootstrap)) = (&mut self.backend, &self.bootstrap) else {
             return Ok(());
         };
         let is_joining = |(command, _): &(Command, Reply)| match command {
-            Command::RegisterBroker(register) => register.storage != founding.own.storage,
+            Command::RegisterBroker(register) => register.storage != bootstrap.registration.storage,
             _ => false,
         };
         if !group.iter().any(is_joining) {
             return Ok(());
         }
         let level = REPLICAS_LEVEL;
-        alone.propose(Command::RaiseFeatureLevel { level })?;
-        let own = alone.propose(founding.own.clone())?.broker;
-        let quorum = Quorum::bootstrap(founding.disk.clone(), alone, own)?;
-        tracing::info!(%own, "another broker is joining; a quorum manages the metadata from now on");
-        let member = Member::new(quorum, founding.parts.clone());
+        local.propose(Command::RaiseFeatureLevel { level })?;
+        let own_id = local.propose(bootstrap.registration.clone())?.broker;
+        let quorum = Quorum::bootstrap(bootstrap.disk.clone(), local, own_id)?;
+        tracing::info!(%own_id, "another broker is joining; a quorum manages the metadata from now on");
+        let member = Member::new(quorum, bootstrap.parts.clone());
         self.backend = Backend::Quorum(Box::new(member));
         Ok(())
     }
 
-    fn failed(&self, error: &MetadataError, replies: impl IntoIterator<Item = Reply>) {
+    fn handle_failure(&self, error: &MetadataError, replies: impl IntoIterator<Item = Reply>) {
         let is_full = error.is_full();
         let storage = match is_full {
             true => self.failure.storage.get(),
             false => self.failure.record(&error.to_string()),
         };
         match storage {
-            Some(storage) if is_full => storage.met_full(),
+            Some(storage) if is_full => storage.mark_full(),
             Some(storage) => storage.fail_with(&error.to_string()),
             None => tracing::error!(%error, "the metadata cannot be written"),
         }
@@ -202,9 +205,9 @@ fn with_reserve<T>(
     }
 }
 
-fn publish(image: &Arc<Image>, shown: &ArcSwap<Image>, news: &Sender<()>) {
-    if !Arc::ptr_eq(image, &shown.load()) {
-        shown.store(image.clone());
-        let _ = news.send(());
+fn publish(image: &Arc<Image>, published: &ArcSwap<Image>, image_changed: &Sender<()>) {
+    if !Arc::ptr_eq(image, &published.load()) {
+        published.store(image.clone());
+        let _ = image_changed.send(());
     }
 }

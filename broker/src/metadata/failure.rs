@@ -34,14 +34,14 @@ impl Failure {
 }
 
 /// Stops the broker if the named thread panics. The data directory is intact, so the next start treats it as after a kill.
-pub(super) struct StopsOnPanic(pub(super) Arc<Failure>, pub(super) &'static str);
+pub(super) struct PanicGuard(pub(super) Arc<Failure>, pub(super) &'static str);
 
-impl Drop for StopsOnPanic {
+impl Drop for PanicGuard {
     fn drop(&mut self) {
         if std::thread::panicking() {
             let reason = format!("the {} thread has panicked", self.1);
             if let Some(storage) = self.0.record(&reason) {
-                storage.give_up(&reason);
+                storage.abort(&reason);
             }
         }
     }
@@ -56,12 +56,12 @@ mod tests {
     #[test]
     fn a_panic_stops_the_broker_or_its_start() {
         for is_open in [true, false] {
-            let storage = Storage::with_room(Arc::new(SimDisk::new(1)), 1 << 20);
+            let storage = Storage::with_headroom(Arc::new(SimDisk::new(1)), 1 << 20);
             let failure = Arc::new(Failure::default());
             if is_open {
                 assert_eq!(failure.attach(storage.clone()), None);
             }
-            let guard = StopsOnPanic(failure.clone(), "metadata");
+            let guard = PanicGuard(failure.clone(), "metadata");
             let thread = std::thread::spawn(move || {
                 let _guard = guard;
                 panic!("on purpose");

@@ -6,11 +6,11 @@ use crate::replication::InSyncProposals;
 /// Proposes queued changes for as long as it is polled. Leaders repeat those that were not decided.
 pub async fn run(proposals: &InSyncProposals, metadata: &MetadataHandle) {
     loop {
-        let change = proposals.next(metadata.own()).await;
+        let change = proposals.next(metadata.own_id()).await;
         match metadata.propose(change).await {
-            Ok(judged) => {
-                for (key, refused) in judged.rejected {
-                    tracing::debug!(?key, %refused, "an ISR change was rejected");
+            Ok(result) => {
+                for (key, rejected) in result.rejected {
+                    tracing::debug!(?key, %rejected, "an ISR change was rejected");
                 }
             }
             Err(error) => tracing::warn!(%error, "cannot change the ISR of partitions"),

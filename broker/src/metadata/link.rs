@@ -8,12 +8,12 @@ use headwater_core::metadata::Image;
 use headwater_core::replica::Ticket;
 use tokio::sync::mpsc;
 
-use super::member::FromOthers;
-use super::{Forwarded, Parcel, Proposal};
+use super::member::MemberEvent;
+use super::{ForwardOutcome, Outgoing, Proposal};
 
 /// Spawns a task that delivers the queue's messages until it closes.
 pub(crate) type StartTransport =
-    Box<dyn FnOnce(QuorumLink, mpsc::UnboundedReceiver<Parcel>) + Send>;
+    Box<dyn FnOnce(QuorumLink, mpsc::UnboundedReceiver<Outgoing>) + Send>;
 
 /// Unlike a [`super::MetadataHandle`], it does not keep the metadata thread alive.
 pub(crate) struct QuorumLink {
@@ -24,10 +24,10 @@ pub(crate) struct QuorumLink {
 
 impl QuorumLink {
     /// Reports the outcome of a command that was sent to the quorum's leader.
-    pub(crate) fn complete(&self, ticket: Ticket, forwarded: Forwarded) {
+    pub(crate) fn complete(&self, ticket: Ticket, forwarded: ForwardOutcome) {
         if let Some(proposals) = self.proposals.upgrade() {
-            let forwarded = FromOthers::Forwarded { ticket, forwarded };
-            drop(proposals.send(Proposal::FromOthers(forwarded)));
+            let forwarded = MemberEvent::Forwarded { ticket, forwarded };
+            drop(proposals.send(Proposal::Quorum(forwarded)));
         }
     }
 }

@@ -16,14 +16,14 @@ use crate::partition::registry::Registry;
 
 /// Runs for as long as it is polled.
 pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Findings) {
-    let own = metadata.own();
+    let own_id = metadata.own_id();
     let mut topology = metadata.watch_topology();
     // Leaderless partitions whose log end was requested, with their loss epoch at that time.
     let mut electing = BTreeMap::new();
     loop {
         topology.mark_unchanged();
         let image = metadata.image();
-        let awaited: Vec<_> = image.awaited_log_ends(own).collect();
+        let awaited: Vec<_> = image.awaited_log_ends(own_id).collect();
         for key in &awaited {
             if let Some(partition) = image.partition(*key) {
                 electing.entry(*key).or_insert(partition.loss_epoch);
@@ -36,11 +36,11 @@ pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Find
             }
             partition => partition.is_some_and(|it| it.leader.is_none()),
         });
-        let mut all_told = true;
+        let mut all_reported = true;
         for keys in awaited.chunks(LOG_ENDS_PER_COMMAND_MAX) {
-            all_told &= tell(metadata, registry, &image, keys).await;
+            all_reported &= report(metadata, registry, &image, keys).await;
         }
-        let changed = match all_told {
+        let changed = match all_reported {
             true => topology.changed().await,
             // Retry after a delay: the quorum may have been lost, and no other change may ever
             // arrive.
@@ -55,17 +55,17 @@ pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Find
 }
 
 /// Reports the log ends of `keys`, and returns whether that succeeded.
-async fn tell(
+async fn report(
     metadata: &MetadataHandle,
     registry: &Registry,
     image: &Image,
     keys: &[PartitionKey],
 ) -> bool {
-    let Some(own) = image.broker(metadata.own()) else {
+    let Some(own_id) = image.broker(metadata.own_id()) else {
         return true;
     };
     // Once the image is reconciled, no former leader writes to these logs.
-    metadata.carried_out().await;
+    metadata.reconciled().await;
     let mut ends = Vec::with_capacity(keys.len());
     for &key in keys {
         if let Some(partition) = registry.get(key)
@@ -74,11 +74,11 @@ async fn tell(
             ends.push((key, end));
         }
     }
-    let told = Command::ReportLogEnds(ReportLogEnds {
-        broker: own.peer(),
+    let command = Command::ReportLogEnds(ReportLogEnds {
+        broker: own_id.peer(),
         ends,
     });
-    match metadata.propose(told).await {
+    match metadata.propose(command).await {
         Ok(_) => true,
         Err(error) => {
             tracing::warn!(%error, "cannot report log end offsets; retrying");

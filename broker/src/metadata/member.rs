@@ -12,7 +12,7 @@ use headwater_core::replica::Ticket;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::Reply;
-use super::underway::{Forwarded, Underway};
+use super::pending::{ForwardOutcome, PendingCommands};
 use crate::clock::Clock;
 use crate::session::Session;
 
@@ -20,7 +20,7 @@ use crate::session::Session;
 #[derive(Clone)]
 pub(crate) struct MemberParts {
     /// Queue of messages for other brokers.
-    pub(crate) post: mpsc::UnboundedSender<Parcel>,
+    pub(crate) outbox: mpsc::UnboundedSender<Outgoing>,
     pub(crate) clock: Clock,
     /// Extended whenever the quorum acknowledges this broker.
     pub(crate) session: Session,
@@ -29,7 +29,7 @@ pub(crate) struct MemberParts {
 }
 
 /// An outgoing message for another broker.
-pub(crate) enum Parcel {
+pub(crate) enum Outgoing {
     /// A Raft message.
     Message { to: BrokerId, message: Message },
     /// A command for the quorum's leader.
@@ -41,11 +41,11 @@ pub(crate) enum Parcel {
 }
 
 /// An input to a quorum member other than this broker's own commands.
-pub(super) enum FromOthers {
+pub(super) enum MemberEvent {
     /// A message from another broker of the quorum.
     Input(Input),
     /// Another broker's command to append to the log.
-    Place {
+    Append {
         command: EncodedCommand,
         reply: oneshot::Sender<Option<Position>>,
     },
@@ -54,16 +54,16 @@ pub(super) enum FromOthers {
     /// The outcome of forwarding a command.
     Forwarded {
         ticket: Ticket,
-        forwarded: Forwarded,
+        forwarded: ForwardOutcome,
     },
 }
 
 pub(super) struct Member {
     quorum: Quorum,
     parts: MemberParts,
-    underway: Underway,
+    pending: PendingCommands,
     /// Reply channels for other brokers' commands. Their tickets count down from `u64::MAX`.
-    placing: BTreeMap<Ticket, oneshot::Sender<Option<Position>>>,
+    remote_appends: BTreeMap<Ticket, oneshot::Sender<Option<Position>>>,
     inputs: Vec<Input>,
     /// The last known leader and when it was seen, until its loss is logged.
     last_leader: Option<(BrokerId, u64)>,
@@ -74,8 +74,8 @@ impl Member {
         Member {
             quorum,
             parts,
-            underway: Underway::default(),
-            placing: BTreeMap::new(),
+            pending: PendingCommands::default(),
+            remote_appends: BTreeMap::new(),
             inputs: Vec::new(),
             last_leader: None,
         }
@@ -88,26 +88,26 @@ impl Member {
     /// Queues a command of this broker.
     pub(super) fn propose(&mut self, command: &Command, reply: Reply) {
         match EncodedCommand::encode(command, self.quorum.image()) {
-            Ok(command) => self.underway.add(self.now_ms(), command, reply),
-            Err(refused) => drop(reply.send(Err(refused.into()))),
+            Ok(command) => self.pending.add(self.now_ms(), command, reply),
+            Err(rejected) => drop(reply.send(Err(rejected.into()))),
         }
     }
 
-    pub(super) fn take(&mut self, from_others: FromOthers) {
-        match from_others {
-            FromOthers::Input(input) => self.inputs.push(input),
-            FromOthers::Place { command, reply } => {
-                let last = self.placing.first_key_value();
+    pub(super) fn handle_event(&mut self, event: MemberEvent) {
+        match event {
+            MemberEvent::Input(input) => self.inputs.push(input),
+            MemberEvent::Append { command, reply } => {
+                let last = self.remote_appends.first_key_value();
                 let ticket = Ticket(last.map_or(u64::MAX, |(last, _)| last.0 - 1));
-                self.placing.insert(ticket, reply);
+                self.remote_appends.insert(ticket, reply);
                 self.inputs.push(Input::Propose { ticket, command });
             }
-            FromOthers::Resign { reply } => {
+            MemberEvent::Resign { reply } => {
                 let context = self.context();
                 let _ = reply.send(self.quorum.resign(&context));
             }
-            FromOthers::Forwarded { ticket, forwarded } => {
-                self.underway.forwarded(ticket, forwarded);
+            MemberEvent::Forwarded { ticket, forwarded } => {
+                self.pending.on_forwarded(ticket, forwarded);
             }
         }
     }
@@ -143,21 +143,21 @@ impl Member {
     }
 
     /// Steps the quorum with all queued inputs.
-    pub(super) fn turn(&mut self) -> Result<(), MetadataError> {
+    pub(super) fn step(&mut self) -> Result<(), MetadataError> {
         let context = self.context();
         let mut inputs = std::mem::take(&mut self.inputs);
-        inputs.extend(self.underway.proposals());
+        inputs.extend(self.pending.proposals());
         for output in self.quorum.step(&context, inputs)? {
-            self.carry_out(output);
+            self.execute(output);
         }
         let status = self.quorum.status(&context);
-        self.underway.expire(context.now_ms, status.applied);
+        self.pending.expire(context.now_ms, status.applied);
         self.warn_if_lost(context.now_ms, &status);
         self.parts.session.update(&status);
-        self.parts.status.send_if_modified(|known| {
-            let is_news = (known.term, known.leader, &known.voters)
+        self.parts.status.send_if_modified(|published| {
+            let is_changed = (published.term, published.leader, &published.voters)
                 != (status.term, status.leader, &status.voters);
-            if is_news {
+            if is_changed {
                 let leader = status.leader.map(tracing::field::display);
                 let voters = &status.voters.current;
                 tracing::info!(
@@ -167,33 +167,33 @@ impl Member {
                     "the quorum state has changed"
                 );
             }
-            *known = status;
-            is_news
+            *published = status;
+            is_changed
         });
         Ok(())
     }
 
     /// Replies to this broker's own commands. Call it after publishing the image, so that a caller
     /// finds the topic it has created.
-    pub(super) fn answer(&mut self) {
-        self.underway.answer();
+    pub(super) fn send_replies(&mut self) {
+        self.pending.send_replies();
     }
 
-    fn carry_out(&mut self, output: Output) {
+    fn execute(&mut self, output: Output) {
         match output {
-            Output::Send { to, message } => self.post(Parcel::Message { to, message }),
+            Output::Send { to, message } => self.send(Outgoing::Message { to, message }),
             Output::Appended {
                 ticket,
                 position: at,
-            } => match self.placing.remove(&ticket) {
+            } => match self.remote_appends.remove(&ticket) {
                 Some(reply) => _ = reply.send(Some(at)),
-                None => self.underway.placed(ticket, at),
+                None => self.pending.on_appended(ticket, at),
             },
             Output::NotLeader { ticket, leader } => {
-                if let Some(reply) = self.placing.remove(&ticket) {
+                if let Some(reply) = self.remote_appends.remove(&ticket) {
                     let _ = reply.send(None);
-                } else if let Some((to, command)) = self.underway.not_leader(ticket, leader) {
-                    self.post(Parcel::Command {
+                } else if let Some((to, command)) = self.pending.on_not_leader(ticket, leader) {
+                    self.send(Outgoing::Command {
                         to,
                         ticket,
                         command,
@@ -203,11 +203,11 @@ impl Member {
             Output::Committed {
                 position: at,
                 result,
-            } => self.underway.decided(at, result),
+            } => self.pending.on_committed(at, result),
         }
     }
 
-    fn post(&self, parcel: Parcel) {
-        drop(self.parts.post.send(parcel));
+    fn send(&self, outgoing: Outgoing) {
+        drop(self.parts.outbox.send(outgoing));
     }
 }

@@ -9,8 +9,8 @@ pub mod in_sync;
 mod link;
 pub mod log_ends;
 mod member;
+mod pending;
 mod reconcile;
-mod underway;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -32,12 +32,12 @@ pub use reconcile::Reconciler;
 use tokio::runtime::Handle;
 use tokio::sync::{Mutex, mpsc, oneshot, watch};
 
-use self::driver::{Backend, Driver, Founding};
-use self::failure::{Failure, StopsOnPanic};
+use self::driver::{Backend, Driver, QuorumBootstrap};
+use self::failure::{Failure, PanicGuard};
 pub(crate) use self::link::{QuorumLink, StartTransport};
-pub(crate) use self::member::Parcel;
-use self::member::{FromOthers, Member, MemberParts};
-pub(crate) use self::underway::Forwarded;
+pub(crate) use self::member::Outgoing;
+use self::member::{Member, MemberEvent, MemberParts};
+pub(crate) use self::pending::ForwardOutcome;
 use crate::clock::{Clock, wall_ms};
 use crate::error::BrokerError;
 use crate::limits::CATCH_UP_TIMEOUT;
@@ -52,10 +52,10 @@ pub struct MetadataHandle {
     /// Revision of the last reconciled change of topics, leaders or brokers.
     topology: watch::Receiver<u64>,
     /// The last reconciled revision.
-    carried_out: watch::Receiver<u64>,
+    reconciled: watch::Receiver<u64>,
     proposals: mpsc::UnboundedSender<Proposal>,
     quorum: watch::Receiver<Status>,
-    own: BrokerId,
+    own_id: BrokerId,
     failure: Arc<Failure>,
     logged_addresses: Arc<BTreeSet<String>>,
     /// The unused producer ids of this broker's current block.
@@ -64,7 +64,7 @@ pub struct MetadataHandle {
 
 /// The guarantees that this broker's copy of the metadata provides.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Leadership {
+pub struct QuorumLeadership {
     /// Monotonic time at which the local image contained everything that the quorum had committed,
     /// and the quorum recognised this process as this broker. [`u64::MAX`] in a single-broker
     /// cluster, whose metadata no other broker changes.
@@ -81,15 +81,15 @@ type Reply = oneshot::Sender<Decision>;
 /// A message to the backend's thread.
 enum Proposal {
     Command { command: Box<Command>, reply: Reply },
-    FromOthers(FromOthers),
+    Quorum(MemberEvent),
     Claimed { by: ClusterId, broker: BrokerId },
     Stop { done: oneshot::Sender<()> },
 }
 
 /// The backend that orders commands at startup.
-pub(crate) enum Decider {
+pub(crate) enum InitialBackend {
     /// A local backend, for a single broker.
-    Alone(LocalBackend),
+    Local(LocalBackend),
     /// The quorum of several brokers.
     Quorum(Box<Quorum>),
 }
@@ -103,15 +103,15 @@ pub(crate) struct Membership {
 }
 
 /// A running metadata backend whose reconciler has not started yet.
-pub(crate) struct Undone {
+pub(crate) struct ReconcilerStarter {
     failure: Arc<Failure>,
     link: reconcile::Link,
 }
 
-impl Undone {
+impl ReconcilerStarter {
     /// Starts the thread that reconciles every newer image. `reconciler` has already reconciled the
     /// current one.
-    pub(crate) fn begin(
+    pub(crate) fn start(
         self,
         reconciler: Reconciler,
         storage: Arc<Storage>,
@@ -121,10 +121,10 @@ impl Undone {
         }
         let revision = reconciler.image.revision().0;
         self.link.topology.send_replace(revision);
-        self.link.carried_out.send_replace(revision);
+        self.link.reconciled.send_replace(revision);
         let thread = std::thread::Builder::new().name("reconciler".to_owned());
         thread.spawn(move || {
-            let _guard = StopsOnPanic(self.failure, "reconciler");
+            let _guard = PanicGuard(self.failure, "reconciler");
             reconciler.run(&self.link);
         })?;
         Ok(())
@@ -136,74 +136,74 @@ fn send(
     proposals: &mpsc::UnboundedSender<Proposal>,
     command: Command,
 ) -> oneshot::Receiver<Result<Applied, BrokerError>> {
-    let (reply, answer) = oneshot::channel();
+    let (reply, response) = oneshot::channel();
     let command = Box::new(command);
     drop(proposals.send(Proposal::Command { command, reply }));
-    answer
+    response
 }
 
 impl MetadataHandle {
     /// Starts the backend's thread.
     pub(crate) fn start(
-        decider: Decider,
+        initial: InitialBackend,
         membership: Option<Membership>,
-        own: BrokerId,
+        own_id: BrokerId,
         clock: Clock,
         session: Session,
-    ) -> std::io::Result<(MetadataHandle, Undone)> {
-        let image = match &decider {
-            Decider::Alone(alone) => alone.image(),
-            Decider::Quorum(quorum) => quorum.image(),
+    ) -> std::io::Result<(MetadataHandle, ReconcilerStarter)> {
+        let image = match &initial {
+            InitialBackend::Local(local) => local.image(),
+            InitialBackend::Quorum(quorum) => quorum.image(),
         };
         let image = Arc::new(ArcSwap::new(image.clone()));
-        let logged_addresses = Arc::new(match &decider {
-            Decider::Alone(_) => BTreeSet::new(),
-            Decider::Quorum(quorum) => quorum.logged_addresses(INTERNAL_LISTENER),
+        let logged_addresses = Arc::new(match &initial {
+            InitialBackend::Local(_) => BTreeSet::new(),
+            InitialBackend::Quorum(quorum) => quorum.logged_addresses(INTERNAL_LISTENER),
         });
         let (changed, topology) = watch::channel(0);
-        let (done, carried_out) = watch::channel(0);
+        let (done, reconciled) = watch::channel(0);
         let (proposals, mailbox) = mpsc::unbounded_channel();
-        let (news, images) = threads::channel();
-        let is_alone = matches!(decider, Decider::Alone(_));
+        let (image_changed, images) = threads::channel();
+        let is_alone = matches!(initial, InitialBackend::Local(_));
         let (status, quorum) = watch::channel(Status {
-            leader: is_alone.then_some(own),
+            leader: is_alone.then_some(own_id),
             fresh_as_of_ms: is_alone.then_some(u64::MAX),
-            voters: Voters::single(own),
+            voters: Voters::single(own_id),
             ..Status::default()
         });
-        let (post, parcels) = mpsc::unbounded_channel();
+        let (outbox, outgoing) = mpsc::unbounded_channel();
         let parts = MemberParts {
-            post,
+            outbox,
             clock,
             session,
             status,
         };
-        let backend = match decider {
-            Decider::Alone(alone) => Backend::Alone(Box::new(alone)),
-            Decider::Quorum(quorum) => {
+        let backend = match initial {
+            InitialBackend::Local(local) => Backend::Local(Box::new(local)),
+            InitialBackend::Quorum(quorum) => {
                 Backend::Quorum(Box::new(Member::new(*quorum, parts.clone())))
             }
         };
         let failure = Arc::new(Failure::default());
-        let founding = membership.map(|membership| {
+        let bootstrap = membership.map(|membership| {
             let link = QuorumLink {
                 image: image.clone(),
-                own,
+                own: own_id,
                 proposals: proposals.downgrade(),
             };
-            (membership.start_transport)(link, parcels);
-            Founding {
+            (membership.start_transport)(link, outgoing);
+            QuorumBootstrap {
                 disk: membership.disk,
-                own: membership.registration,
+                registration: membership.registration,
                 parts,
             }
         });
         let driver = Driver {
             backend,
-            founding,
+            bootstrap,
             failure: failure.clone(),
             image: image.clone(),
-            news,
+            image_changed,
         };
         let runtime = Handle::try_current().ok();
         std::thread::Builder::new()
@@ -211,23 +211,23 @@ impl MetadataHandle {
             .spawn(move || driver.run(mailbox, runtime))?;
         let link = reconcile::Link {
             image: image.clone(),
-            news: images,
+            image_changed: images,
             proposals: proposals.downgrade(),
             topology: changed,
-            carried_out: done,
+            reconciled: done,
         };
         let handle = MetadataHandle {
             image,
             topology,
-            carried_out,
+            reconciled,
             proposals,
             quorum,
-            own,
+            own_id,
             failure: failure.clone(),
             logged_addresses,
             producer_ids: Arc::default(),
         };
-        Ok((handle, Undone { failure, link }))
+        Ok((handle, ReconcilerStarter { failure, link }))
     }
 
     /// Returns the quorum's status. A single broker is its own leader.
@@ -235,32 +235,32 @@ impl MetadataHandle {
         self.quorum.borrow().clone()
     }
 
-    pub(crate) fn own(&self) -> BrokerId {
-        self.own
+    pub(crate) fn own_id(&self) -> BrokerId {
+        self.own_id
     }
 
     /// Delivers a quorum message from another broker.
     pub(crate) fn deliver(&self, from: BrokerId, message: Bytes) -> Result<(), WireError> {
         let message = Message::decode(message)?;
-        let input = FromOthers::Input(Input::Message { from, message });
-        drop(self.proposals.send(Proposal::FromOthers(input)));
+        let input = MemberEvent::Input(Input::Message { from, message });
+        drop(self.proposals.send(Proposal::Quorum(input)));
         Ok(())
     }
 
     /// Reports that another cluster's quorum has addressed this broker by its id. A single-broker
     /// cluster then stops.
     pub(crate) fn claimed_by(&self, cluster: ClusterId) {
-        let (by, broker) = (cluster, self.own);
+        let (by, broker) = (cluster, self.own_id);
         drop(self.proposals.send(Proposal::Claimed { by, broker }));
     }
 
     /// Appends another broker's command to the log. Returns `None` if this broker does not lead the
     /// quorum.
-    pub(crate) async fn place(&self, command: EncodedCommand) -> Option<Position> {
-        let (reply, placed) = oneshot::channel();
-        let place = FromOthers::Place { command, reply };
-        drop(self.proposals.send(Proposal::FromOthers(place)));
-        placed.await.ok().flatten()
+    pub(crate) async fn append(&self, command: EncodedCommand) -> Option<Position> {
+        let (reply, appended) = oneshot::channel();
+        let append = MemberEvent::Append { command, reply };
+        drop(self.proposals.send(Proposal::Quorum(append)));
+        appended.await.ok().flatten()
     }
 
     /// Returns the current metadata image.
@@ -270,11 +270,11 @@ impl MetadataHandle {
 
     /// Returns how fresh the images from [`MetadataHandle::image`] are from now on. Call this
     /// before loading the image.
-    pub fn leadership(&self) -> Leadership {
+    pub fn leadership(&self) -> QuorumLeadership {
         let status = self.quorum.borrow();
-        Leadership {
+        QuorumLeadership {
             confirmed_ms: status.fresh_as_of_ms.unwrap_or(0),
-            is_quorum_leader: status.leader == Some(self.own),
+            is_quorum_leader: status.leader == Some(self.own_id),
         }
     }
 
@@ -291,23 +291,23 @@ impl MetadataHandle {
     /// Whether this broker is one of the partition's replicas. A removed replica stays open for a
     /// while, but is stale.
     pub fn holds(&self, key: PartitionKey) -> bool {
-        let (image, own) = (self.image(), self.own);
+        let (image, own_id) = (self.image(), self.own_id);
         image
             .partition(key)
-            .is_some_and(|it| it.replicas.contains(&own))
+            .is_some_and(|it| it.replicas.contains(&own_id))
     }
 
     /// Returns a message if this broker has been permanently removed from the cluster.
     pub fn retired(&self) -> Option<String> {
-        let own = self.own;
-        let is_retired = self.image().broker(own).is_none();
-        is_retired.then(|| format!("broker {own} was decommissioned"))
+        let own_id = self.own_id;
+        let is_retired = self.image().broker(own_id).is_none();
+        is_retired.then(|| format!("broker {own_id} was decommissioned"))
     }
 
     /// Proposes a command. On success it is durable and in the image.
     pub async fn propose<C: TypedCommand>(&self, command: C) -> Result<C::Response, BrokerError> {
-        let answer = send(&self.proposals, command.into()).await;
-        let applied = answer.unwrap_or_else(|_| {
+        let response = send(&self.proposals, command.into()).await;
+        let applied = response.unwrap_or_else(|_| {
             let reason = self.failure.reason();
             Err(reason.map_or(BrokerError::Draining, BrokerError::StorageFailed))
         })?;
@@ -316,12 +316,12 @@ impl MetadataHandle {
 
     /// Like `propose`, for an idempotent command. An unknown outcome is reported as a retryable
     /// error.
-    pub async fn propose_repeatable<C: TypedCommand>(
+    pub async fn propose_idempotent<C: TypedCommand>(
         &self,
         command: C,
     ) -> Result<C::Response, BrokerError> {
         self.propose(command).await.map_err(|error| match error {
-            BrokerError::CommandUnknown => BrokerError::NoQuorum,
+            BrokerError::CommandOutcomeUnknown => BrokerError::NoQuorum,
             error => error,
         })
     }
@@ -329,7 +329,7 @@ impl MetadataHandle {
     /// Raises the cluster's feature level to at least `level`, which rules out a return to an older version.
     pub async fn raise_feature_level(&self, level: u32) -> Result<(), BrokerError> {
         if level > self.image().feature_level() {
-            self.propose_repeatable(Command::RaiseFeatureLevel { level })
+            self.propose_idempotent(Command::RaiseFeatureLevel { level })
                 .await?;
         }
         Ok(())
@@ -349,11 +349,11 @@ impl MetadataHandle {
     }
 
     /// Waits until the partitions have been opened and closed to match the current image.
-    pub async fn carried_out(&self) {
+    pub async fn reconciled(&self) {
         let revision = self.image().revision().0;
-        let mut carried_out = self.carried_out.clone();
+        let mut reconciled = self.reconciled.clone();
         // Fails only if the broker stops.
-        drop(carried_out.wait_for(|done| *done >= revision).await);
+        drop(reconciled.wait_for(|done| *done >= revision).await);
     }
 
     /// Allocates a producer id that is unique in the cluster.
@@ -362,7 +362,7 @@ impl MetadataHandle {
         if ids.is_empty() {
             let count = PRODUCER_ID_BLOCK;
             let block = self
-                .propose_repeatable(AllocateProducerIds { count })
+                .propose_idempotent(AllocateProducerIds { count })
                 .await?;
             *ids = block.start.0..block.end.0;
         }
@@ -376,7 +376,7 @@ impl MetadataHandle {
     ) -> Result<(ProducerId, i16), BrokerError> {
         let time_ms = wall_ms();
         let producer = self
-            .propose_repeatable(InitNamedProducer { name, time_ms })
+            .propose_idempotent(InitNamedProducer { name, time_ms })
             .await?;
         Ok((producer.id, producer.epoch))
     }
@@ -384,11 +384,12 @@ impl MetadataHandle {
     /// Transfers the quorum's leadership, if this broker has it and another voter can take it. Waits for the successor.
     pub(crate) async fn resign(&self) {
         let (reply, has_successor) = oneshot::channel();
-        let resign = FromOthers::Resign { reply };
-        drop(self.proposals.send(Proposal::FromOthers(resign)));
+        let resign = MemberEvent::Resign { reply };
+        drop(self.proposals.send(Proposal::Quorum(resign)));
         if has_successor.await == Ok(true) {
-            let is_succeeded = |status: &Status| status.leader.is_some_and(|id| id != self.own);
-            drop(self.quorum.clone().wait_for(is_succeeded).await);
+            let has_new_leader =
+                |status: &Status| status.leader.is_some_and(|id| id != self.own_id);
+            drop(self.quorum.clone().wait_for(has_new_leader).await);
         }
     }
 
@@ -402,8 +403,8 @@ impl MetadataHandle {
         let (done, stopped) = oneshot::channel();
         drop(self.proposals.send(Proposal::Stop { done }));
         drop(stopped.await);
-        let mut carried_out = self.carried_out.clone();
+        let mut reconciled = self.reconciled.clone();
         // The reconciler exits once its notification channel is closed.
-        while carried_out.changed().await.is_ok() {}
+        while reconciled.changed().await.is_ok() {}
     }
 }

@@ -25,12 +25,12 @@ use super::{Proposal, send};
 use crate::findings::{Finding, FindingReason, Findings, Severity};
 use crate::limits::{INDEX_INTERVAL_BYTES, REPAIR_INTERVAL, TRASH_FILES_PER_STEP};
 use crate::metrics::Metrics;
-use crate::partition::message::{Message, Open, Tiered};
+use crate::partition::message::{Message, OpenRequest, TieredRange};
 use crate::partition::registry::Registry;
 
 /// Reconciles the local partitions with the metadata.
 pub struct Reconciler {
-    pub own: BrokerId,
+    pub own_id: BrokerId,
     /// Defaults for the settings that a topic does not override.
     pub defaults: EffectiveConfig,
     /// Background sync interval for durability `replicated`.
@@ -56,13 +56,13 @@ pub struct Reconciler {
 pub(super) struct Link {
     pub(super) image: Arc<ArcSwap<Image>>,
     /// Signals a new image.
-    pub(super) news: mpsc::Receiver<()>,
+    pub(super) image_changed: mpsc::Receiver<()>,
     /// Weak, because the metadata thread may exit before the reconciler.
     pub(super) proposals: WeakUnboundedSender<Proposal>,
     /// Publishes the revision of each reconciled change of topics, leaders or brokers.
     pub(super) topology: watch::Sender<u64>,
     /// Publishes the last reconciled revision.
-    pub(super) carried_out: watch::Sender<u64>,
+    pub(super) reconciled: watch::Sender<u64>,
 }
 
 /// A partition that is being opened.
@@ -87,7 +87,7 @@ impl Reconciler {
                 true => Duration::ZERO,
                 false => repair_due.saturating_duration_since(Instant::now()),
             };
-            match link.news.recv_timeout(wait) {
+            match link.image_changed.recv_timeout(wait) {
                 Ok(()) => {}
                 Err(mpsc::RecvTimeoutError::Timeout) => {
                     has_trash = has_trash && self.empty_trash(link);
@@ -96,23 +96,23 @@ impl Reconciler {
                 Err(mpsc::RecvTimeoutError::Disconnected) => return,
             }
             // One pass covers all pending notifications.
-            link.news.try_iter().for_each(drop);
+            link.image_changed.try_iter().for_each(drop);
             let image = link.image.load_full();
             let revision = image.revision().0;
             has_trash |= !self.removed.is_empty();
-            let changes = self.carry_out(image, false);
-            has_trash |= changes.leave_files();
+            let changes = self.reconcile(image, false);
+            has_trash |= changes.needs_cleanup();
             if changes.topology {
                 link.topology.send_replace(revision);
             }
-            link.carried_out.send_replace(revision);
+            link.reconciled.send_replace(revision);
         }
     }
 
     /// Reconciles the partitions with an image. `clean` means that the broker shut down cleanly, so
     /// no recovery is needed.
-    pub(crate) fn carry_out(&mut self, image: Arc<Image>, clean: bool) -> Changes {
-        let changes = Changes::between(&self.image, &image, self.own);
+    pub(crate) fn reconcile(&mut self, image: Arc<Image>, clean: bool) -> Changes {
+        let changes = Changes::diff(&self.image, &image, self.own_id);
         self.image = image;
         // Before the roles, because the minimum ISR is a setting.
         for topic in &changes.configured {
@@ -122,7 +122,7 @@ impl Reconciler {
         // need not stay on the disk.
         changes.tiered.iter().for_each(|key| self.send_tiered(*key));
         changes.roles.iter().for_each(|key| self.send_role(*key));
-        self.update_removed(&changes.taken_away);
+        self.update_removed(&changes.removed);
         let is_new = |key: &PartitionKey| self.registry.get(*key).is_none();
         let opened: Vec<_> = changes.opened.iter().copied().filter(is_new).collect();
         self.open(&opened, clean);
@@ -135,7 +135,7 @@ impl Reconciler {
         self.metrics.partitions.set(self.registry.count() as i64);
         if changes.topology {
             let partitions = self.image.all_topics().flat_map(|topic| &topic.partitions);
-            let led = partitions.filter(|partition| partition.leader == Some(self.own));
+            let led = partitions.filter(|partition| partition.leader == Some(self.own_id));
             self.metrics.leaders.set(led.count() as i64);
         }
         changes
@@ -143,15 +143,15 @@ impl Reconciler {
 
     fn send_tiered(&self, key: PartitionKey) {
         let partition = self.image.partition(key);
-        if let Some(tiered) = partition.and_then(|partition| self.tiered_of(partition)) {
+        if let Some(tiered) = partition.and_then(|partition| self.tiered_range(partition)) {
             let shard = self.registry.shard_of(key);
-            shard.send(Message::To(key, tiered.into()));
+            shard.send(Message::Input(key, tiered.into()));
         }
     }
 
     fn send_role(&self, key: PartitionKey) {
         if let Some(partition) = self.image.partition(key) {
-            let role = Role::of(&self.image, partition, self.own);
+            let role = Role::of(&self.image, partition, self.own_id);
             self.registry.shard_of(key).send(Message::Role(key, role));
         }
     }
@@ -171,8 +171,8 @@ impl Reconciler {
         for (topic, key, opened) in opened.into_iter().rev() {
             match opened {
                 Ok(Ok(report)) => self.report(&topic, key.index, &report),
-                Ok(Err(error)) => self.offline(&topic, key, &error),
-                Err(_) => self.offline(&topic, key, &LogError::Failed),
+                Ok(Err(error)) => self.mark_offline(&topic, key, &error),
+                Err(_) => self.mark_offline(&topic, key, &LogError::Failed),
             }
         }
     }
@@ -182,11 +182,11 @@ impl Reconciler {
         let partition = topic.partitions.get(key.index as usize)?;
         let handle = self.registry.add(key);
         let (done, report) = oneshot::channel();
-        let open = Open {
-            shown: handle.shown.clone(),
+        let open = OpenRequest {
+            publisher: handle.publisher.clone(),
             config: self.replica_config(topic),
-            role: Role::of(&self.image, partition, self.own),
-            tiered: self.tiered_of(partition),
+            role: Role::of(&self.image, partition, self.own_id),
+            tiered: self.tiered_range(partition),
             clean,
             done,
         };
@@ -200,9 +200,9 @@ impl Reconciler {
         })
     }
 
-    fn tiered_of(&self, partition: &Partition) -> Option<Tiered> {
+    fn tiered_range(&self, partition: &Partition) -> Option<TieredRange> {
         let head = partition.tier?;
-        Some(Tiered {
+        Some(TieredRange {
             start: head.start,
             // Without a tier only the local copies are readable, so none may be dropped.
             end: match self.tier {
@@ -223,7 +223,7 @@ impl Reconciler {
             let configure = Input::Configure(config.clone());
             self.registry
                 .shard_of(key)
-                .send(Message::To(key, configure));
+                .send(Message::Input(key, configure));
         }
     }
 
@@ -238,13 +238,13 @@ impl Reconciler {
 
     /// Closes the local ones among these partitions, and waits until their files are released.
     fn close(&mut self, keys: impl Iterator<Item = PartitionKey>) {
-        let here = keys.filter(|&key| {
+        let local = keys.filter(|&key| {
             if self.unopened.remove(&key) {
                 self.metrics.partitions_offline.dec();
             }
             self.registry.remove(key)
         });
-        let closing: Vec<_> = here
+        let closing: Vec<_> = local
             .map(|key| {
                 let (done, closed) = oneshot::channel();
                 self.registry
@@ -269,7 +269,7 @@ impl Reconciler {
             }
         };
         if let (Some(topic), Some(proposals)) = (step.finished, link.proposals.upgrade()) {
-            let (id, broker) = (TopicId(topic), self.own);
+            let (id, broker) = (TopicId(topic), self.own_id);
             let confirm = Command::ConfirmTopicDeleted { id, broker };
             if let Ok(Err(error)) = send(&proposals, confirm).blocking_recv() {
                 tracing::warn!(%topic, %error, "the deletion of a topic could not be confirmed");
@@ -307,7 +307,7 @@ impl Reconciler {
         }
     }
 
-    fn offline(&mut self, topic: &str, key: PartitionKey, error: &LogError) {
+    fn mark_offline(&mut self, topic: &str, key: PartitionKey, error: &LogError) {
         self.unopened.insert(key);
         self.metrics.partitions_offline.inc();
         let offline = Finding::new(
@@ -323,32 +323,32 @@ impl Reconciler {
 
     /// Raises findings for a recovery report.
     fn report(&self, topic: &str, partition: u32, report: &RecoveryReport) {
-        let find =
+        let finding =
             |reason, message: String| Finding::new(reason, format!("{topic}/{partition}"), message);
         for range in &report.damaged {
             self.findings.add(Finding::damage(topic, partition, range));
         }
-        if let Some(cut) = report
+        if let Some(truncation) = report
             .truncation
             .as_ref()
-            .filter(|cut| cut.nonzero_bytes > 0)
+            .filter(|truncation| truncation.nonzero_bytes > 0)
         {
-            let cut = format!(
+            let truncation = format!(
                 "{} bytes after offset {} were not a complete batch and were truncated",
-                cut.bytes, cut.offset
+                truncation.bytes, truncation.offset
             );
             self.findings.add(match report.mark_lost {
-                false => find(
+                false => finding(
                     FindingReason::LogCut,
-                    format!("{cut}; they had never been confirmed as synced"),
+                    format!("{truncation}; they had never been confirmed as synced"),
                 ),
                 true => Finding {
                     severity: Severity::Critical,
                     remedy: "check the disk; compare with the producers' records".to_owned(),
-                    ..find(
+                    ..finding(
                         FindingReason::DataLossPossible,
                         format!(
-                            "{cut}; the sync marks are lost, so these bytes may have been acknowledged"
+                            "{truncation}; the sync marks are lost, so these bytes may have been acknowledged"
                         ),
                     )
                 },
@@ -357,17 +357,17 @@ impl Reconciler {
         if report.start_lost {
             let message = "the recorded log start could not be read; deleted records may reappear";
             self.findings
-                .add(find(FindingReason::LogStartLost, message.to_owned()));
+                .add(finding(FindingReason::LogStartLost, message.to_owned()));
         }
         if report.epochs_rebuilt {
             let message = "the epochs file was damaged and has been rebuilt from the batches";
             self.findings
-                .add(find(FindingReason::EpochsRebuilt, message.to_owned()));
+                .add(finding(FindingReason::EpochsRebuilt, message.to_owned()));
         }
         if report.mark_lost {
             let message = "both sync marks were damaged; the whole log is treated as synced";
             self.findings
-                .add(find(FindingReason::SyncMarkLost, message.to_owned()));
+                .add(finding(FindingReason::SyncMarkLost, message.to_owned()));
         }
     }
 }

@@ -4,7 +4,7 @@ use headwater_core::metadata::Image;
 use headwater_core::quorum::Status;
 use prometheus_client::metrics::gauge::Gauge;
 
-use super::Names;
+use super::Registrar;
 
 /// Every broker reports the whole cluster, so queries take the maximum and not the sum.
 #[derive(Clone, Debug)]
@@ -20,33 +20,33 @@ pub struct ClusterMetrics {
 }
 
 impl ClusterMetrics {
-    pub(super) fn register(ours: &mut Names<'_>) -> ClusterMetrics {
+    pub(super) fn register(registrar: &mut Registrar<'_>) -> ClusterMetrics {
         ClusterMetrics {
-            brokers: ours.add("brokers", "Brokers in the cluster"),
-            brokers_fenced: ours.add(
+            brokers: registrar.add("brokers", "Brokers in the cluster"),
+            brokers_fenced: registrar.add(
                 "brokers_fenced",
                 "Brokers in the cluster that the quorum considers down",
             ),
-            without_leader: ours.add(
+            without_leader: registrar.add(
                 "partitions_without_leader",
                 "Partitions in the cluster that have no leader",
             ),
-            under_replicated: ours.add(
+            under_replicated: registrar.add(
                 "partitions_under_replicated",
                 "Partitions in the cluster with a leader and fewer in-sync replicas than the \
                  replication factor",
             ),
-            below_min_in_sync: ours.add(
+            below_min_in_sync: registrar.add(
                 "partitions_below_min_in_sync",
                 "Partitions in the cluster with a leader and fewer in-sync replicas than the \
                  topic's minimum",
             ),
-            quorum_has_leader: ours.add(
+            quorum_has_leader: registrar.add(
                 "quorum_has_leader",
                 "1 while this broker knows the leader of the metadata quorum",
             ),
-            quorum_voters: ours.add("quorum_voters", "Voters in the metadata quorum"),
-            quorum_term: ours.add(
+            quorum_voters: registrar.add("quorum_voters", "Voters in the metadata quorum"),
+            quorum_term: registrar.add(
                 "quorum_term",
                 "Raft term of the metadata quorum; each election increases it",
             ),
@@ -54,7 +54,7 @@ impl ClusterMetrics {
     }
 
     /// Sets all gauges. Internal topics count too.
-    pub fn show(&self, image: &Image, quorum: &Status) {
+    pub fn update(&self, image: &Image, quorum: &Status) {
         let (mut without_leader, mut under_replicated, mut below_min_in_sync) = (0, 0, 0);
         for topic in image.all_topics() {
             for partition in topic.partitions.iter() {

@@ -4,7 +4,7 @@ use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 
-use super::Names;
+use super::Registrar;
 use crate::findings::{Finding, FindingReason, Severity};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
@@ -21,10 +21,10 @@ pub struct FindingMetrics {
 }
 
 impl FindingMetrics {
-    pub(super) fn register(ours: &mut Names<'_>) -> FindingMetrics {
+    pub(super) fn register(registrar: &mut Registrar<'_>) -> FindingMetrics {
         FindingMetrics {
-            total: ours.add("findings", "Health findings of this broker"),
-            by_reason: ours.add(
+            total: registrar.add("findings", "Health findings of this broker"),
+            by_reason: registrar.add(
                 "findings_by_reason",
                 "Health findings of this broker, by reason",
             ),
@@ -32,7 +32,7 @@ impl FindingMetrics {
     }
 
     /// Sets all gauges. A reason without a finding reports 0.
-    pub fn show(&self, findings: &[Finding]) {
+    pub fn update(&self, findings: &[Finding]) {
         self.total.set(findings.len() as i64);
         for &reason in FindingReason::ALL {
             let labels = Labels {
@@ -44,12 +44,12 @@ impl FindingMetrics {
                 },
             };
             // A downgraded finding must not fire the alerts of its reason's severity.
-            let found = findings
+            let matching = findings
                 .iter()
                 .filter(|it| it.reason == reason && it.severity >= reason.severity());
             self.by_reason
                 .get_or_create(&labels)
-                .set(found.count() as i64);
+                .set(matching.count() as i64);
         }
     }
 }

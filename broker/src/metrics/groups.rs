@@ -9,7 +9,7 @@ use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 
-use super::Names;
+use super::Registrar;
 
 /// The labels of a group and one of its topics.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, EncodeLabelSet)]
@@ -35,29 +35,29 @@ pub struct GroupMetrics {
     groups: Gauge,
     lag_records: Family<GroupTopic, Gauge>,
     lag_seconds: Family<GroupTopic, Gauge<f64, AtomicU64>>,
-    shown: Arc<Mutex<BTreeMap<GroupTopic, GroupLag>>>,
+    current: Arc<Mutex<BTreeMap<GroupTopic, GroupLag>>>,
 }
 
 impl GroupMetrics {
-    pub(super) fn register(ours: &mut Names<'_>) -> GroupMetrics {
+    pub(super) fn register(registrar: &mut Registrar<'_>) -> GroupMetrics {
         GroupMetrics {
-            groups: ours.add("groups", "Consumer groups that this broker coordinates"),
-            lag_records: ours.add(
+            groups: registrar.add("groups", "Consumer groups that this broker coordinates"),
+            lag_records: registrar.add(
                 "group_lag_records",
                 "Records that a consumer group has not yet committed, over all partitions of a \
                  topic",
             ),
-            lag_seconds: ours.add_seconds(
+            lag_seconds: registrar.add_seconds(
                 "group_lag",
                 "Age of the oldest record in a topic that a consumer group has not yet committed",
                 Family::default(),
             ),
-            shown: Arc::default(),
+            current: Arc::default(),
         }
     }
 
     /// Replaces all series with these.
-    pub fn show(&self, groups: usize, lags: BTreeMap<GroupTopic, GroupLag>) {
+    pub fn update(&self, groups: usize, lags: BTreeMap<GroupTopic, GroupLag>) {
         self.groups.set(groups as i64);
         for (topic, lag) in &lags {
             self.lag_records
@@ -66,11 +66,11 @@ impl GroupMetrics {
             let seconds = lag.ms as f64 / 1_000.0;
             self.lag_seconds.get_or_create(topic).set(seconds);
         }
-        let mut shown = self.shown.lock();
-        for gone in shown.keys().filter(|topic| !lags.contains_key(topic)) {
-            self.lag_records.remove(gone);
-            self.lag_seconds.remove(gone);
+        let mut current = self.current.lock();
+        for removed in current.keys().filter(|topic| !lags.contains_key(topic)) {
+            self.lag_records.remove(removed);
+            self.lag_seconds.remove(removed);
         }
-        *shown = lags;
+        *current = lags;
     }
 }

@@ -52,7 +52,7 @@ fn scrape(registry: &Registry) -> BTreeMap<String, f64> {
 }
 
 #[test]
-fn what_is_observed_is_in_the_text_with_its_unit() {
+fn observations_are_exported_with_their_units() {
     let mut registry = Registry::default();
     let metrics = Metrics::register(&mut registry);
     metrics.observe_produce(3, 1_000, true);
@@ -78,7 +78,7 @@ fn what_is_observed_is_in_the_text_with_its_unit() {
         ..RecoveryReport::default()
     };
     metrics.observe_recovery(&report, Duration::from_millis(500));
-    let found = scrape(&registry);
+    let scraped = scrape(&registry);
     let table = [
         ("headwater_produced_records_total", 5.0),
         ("headwater_produced_batches_total", 2.0),
@@ -118,22 +118,29 @@ fn what_is_observed_is_in_the_text_with_its_unit() {
         ),
     ];
     for (sample, value) in table {
-        assert_eq!(found.get(sample), Some(&value), "{sample} in {found:#?}");
+        assert_eq!(
+            scraped.get(sample),
+            Some(&value),
+            "{sample} in {scraped:#?}"
+        );
     }
 }
 
 #[test]
-fn the_process_tells_its_cpu_time_memory_and_files() {
+fn the_process_reports_its_cpu_time_memory_and_files() {
     let mut registry = Registry::default();
     Metrics::register(&mut registry);
-    let found = scrape(&registry);
-    assert!(found["process_resident_memory_bytes"] > 1e6, "{found:#?}");
-    assert!(found["process_open_fds"] >= 3.0);
-    assert!(found["process_cpu_seconds_total"] >= 0.0);
+    let scraped = scrape(&registry);
+    assert!(
+        scraped["process_resident_memory_bytes"] > 1e6,
+        "{scraped:#?}"
+    );
+    assert!(scraped["process_open_fds"] >= 3.0);
+    assert!(scraped["process_cpu_seconds_total"] >= 0.0);
 }
 
 #[test]
-fn clones_share_and_registries_do_not() {
+fn clones_share_values_and_registries_do_not() {
     let (mut one, mut other) = (Registry::default(), Registry::default());
     let metrics = Metrics::register(&mut one);
     Metrics::register(&mut other);

@@ -12,26 +12,26 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::time::{Sleep, sleep};
 
-use super::connection::{Connection, Cutoff, Open};
+use super::connection::{CloseHandle, Connection, ConnectionSlot};
 
 /// Backoff after a failed accept. The missing resource, usually file descriptors, is unlikely to be
 /// back immediately.
-const PAUSE: Duration = Duration::from_secs(1);
+const ACCEPT_BACKOFF: Duration = Duration::from_secs(1);
 
 /// A limit on concurrent connections, shared by one or more listeners.
 #[derive(Clone)]
-pub(crate) struct Places {
+pub(crate) struct ConnectionLimit {
     free: Arc<Semaphore>,
     open: Gauge,
-    refused: Counter,
+    rejected: Counter,
 }
 
-impl Places {
-    pub(crate) fn new(connections_max: usize, open: Gauge, refused: Counter) -> Places {
-        Places {
+impl ConnectionLimit {
+    pub(crate) fn new(connections_max: usize, open: Gauge, rejected: Counter) -> ConnectionLimit {
+        ConnectionLimit {
             free: Arc::new(Semaphore::new(connections_max)),
             open,
-            refused,
+            rejected,
         }
     }
 
@@ -44,16 +44,16 @@ impl Places {
 /// Accepts connections up to the limit, and immediately closes any beyond it.
 pub(crate) struct Incoming {
     listener: TcpListener,
-    places: Places,
-    pause: Option<Pin<Box<Sleep>>>,
+    limit: ConnectionLimit,
+    backoff: Option<Pin<Box<Sleep>>>,
 }
 
 impl Incoming {
-    pub(crate) fn new(listener: TcpListener, places: Places) -> Incoming {
+    pub(crate) fn new(listener: TcpListener, limit: ConnectionLimit) -> Incoming {
         Incoming {
             listener,
-            places,
-            pause: None,
+            limit,
+            backoff: None,
         }
     }
 }
@@ -63,35 +63,35 @@ impl futures::Stream for Incoming {
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         loop {
-            if let Some(pause) = &mut self.pause {
-                ready!(pause.as_mut().poll(context));
-                self.pause = None;
+            if let Some(backoff) = &mut self.backoff {
+                ready!(backoff.as_mut().poll(context));
+                self.backoff = None;
             }
             let stream = match ready!(self.listener.poll_accept(context)) {
                 Ok((stream, _)) => stream,
-                Err(error) if is_of_client(&error) => continue,
+                Err(error) if is_client_error(&error) => continue,
                 Err(error) => {
                     tracing::error!(%error, "cannot accept connections; retrying in a second");
-                    self.pause = Some(Box::pin(sleep(PAUSE)));
+                    self.backoff = Some(Box::pin(sleep(ACCEPT_BACKOFF)));
                     continue;
                 }
             };
-            let Ok(place) = self.places.free.clone().try_acquire_owned() else {
-                self.places.refused.inc();
+            let Ok(permit) = self.limit.free.clone().try_acquire_owned() else {
+                self.limit.rejected.inc();
                 continue;
             };
             drop(stream.set_nodelay(true));
             return Poll::Ready(Some(Ok(Connection {
                 stream,
-                cutoff: Cutoff::default(),
-                _open: Open::new(&self.places.open, place),
+                close_handle: CloseHandle::default(),
+                _slot: ConnectionSlot::new(&self.limit.open, permit),
             })));
         }
     }
 }
 
 /// Whether the client disconnected before it was accepted.
-fn is_of_client(error: &io::Error) -> bool {
+fn is_client_error(error: &io::Error) -> bool {
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset};
     matches!(
         error.kind(),
@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_listener_that_cannot_accept_waits_before_it_tries_again() {
+    async fn a_listener_backs_off_after_a_failed_accept() {
         let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
         listener.set_nonblocking(true).unwrap();
         let socket: OwnedFd = listener.try_clone().unwrap().into();
@@ -118,11 +118,11 @@ mod tests {
         let listener = TcpListener::from_std(listener).unwrap();
         let mut incoming = Incoming::new(
             listener,
-            Places::new(1, Gauge::default(), Counter::default()),
+            ConnectionLimit::new(1, Gauge::default(), Counter::default()),
         );
         let first = futures::future::poll_fn(|context| {
             let polled = incoming.poll_next_unpin(context);
-            match &incoming.pause {
+            match &incoming.backoff {
                 Some(_) => Poll::Ready(polled.is_pending()),
                 None => Poll::Pending,
             }

@@ -16,30 +16,30 @@ use tokio::sync::OwnedSemaphorePermit;
 
 /// A handle that closes a connection.
 #[derive(Clone, Default)]
-pub struct Cutoff(Arc<State>);
+pub struct CloseHandle(Arc<State>);
 
 #[derive(Default)]
 struct State {
-    is_cut: AtomicBool,
+    is_closed: AtomicBool,
     connection: AtomicWaker,
 }
 
-impl Cutoff {
+impl CloseHandle {
     /// Closes the connection, which frees everything held for it.
-    pub fn cut(&self) {
-        self.0.is_cut.store(true, Ordering::Release);
+    pub fn close(&self) {
+        self.0.is_closed.store(true, Ordering::Release);
         self.0.connection.wake();
     }
 
     /// Waits until the connection must close.
     pub(crate) async fn wait(&self) {
-        std::future::poll_fn(|context| self.poll_cut(context)).await;
+        std::future::poll_fn(|context| self.poll_closed(context)).await;
     }
 
     /// Ready once the connection must close; until then, registers the task's waker.
-    fn poll_cut(&self, context: &Context<'_>) -> Poll<()> {
+    fn poll_closed(&self, context: &Context<'_>) -> Poll<()> {
         self.0.connection.register(context.waker());
-        if self.0.is_cut.load(Ordering::Acquire) {
+        if self.0.is_closed.load(Ordering::Acquire) {
             Poll::Ready(())
         } else {
             Poll::Pending
@@ -50,27 +50,27 @@ impl Cutoff {
 /// A client connection, counted for as long as it is open.
 pub(crate) struct Connection {
     pub(super) stream: TcpStream,
-    pub(crate) cutoff: Cutoff,
-    pub(super) _open: Open,
+    pub(crate) close_handle: CloseHandle,
+    pub(super) _slot: ConnectionSlot,
 }
 
 /// Holds one slot of the connection limit.
-pub(super) struct Open {
+pub(super) struct ConnectionSlot {
     open: Gauge,
-    _place: OwnedSemaphorePermit,
+    _permit: OwnedSemaphorePermit,
 }
 
-impl Open {
-    pub(super) fn new(open: &Gauge, place: OwnedSemaphorePermit) -> Open {
+impl ConnectionSlot {
+    pub(super) fn new(open: &Gauge, permit: OwnedSemaphorePermit) -> ConnectionSlot {
         open.inc();
-        Open {
+        ConnectionSlot {
             open: open.clone(),
-            _place: place,
+            _permit: permit,
         }
     }
 }
 
-impl Drop for Open {
+impl Drop for ConnectionSlot {
     fn drop(&mut self) {
         self.open.dec();
     }
@@ -78,12 +78,12 @@ impl Drop for Open {
 
 impl Connection {
     /// Returns the client's address.
-    pub(crate) fn address(&self) -> Option<SocketAddr> {
+    pub(crate) fn peer_address(&self) -> Option<SocketAddr> {
         self.stream.peer_addr().ok()
     }
 
     /// Returns the local address that the client connected to.
-    pub(crate) fn dialled(&self) -> io::Result<SocketAddr> {
+    pub(crate) fn local_address(&self) -> io::Result<SocketAddr> {
         self.stream.local_addr()
     }
 
@@ -93,16 +93,16 @@ impl Connection {
     }
 
     /// Turns a pending operation into an error once the connection was closed through its handle.
-    fn unless_cut<T>(
+    fn unless_closed<T>(
         &self,
         context: &Context<'_>,
-        done: Poll<io::Result<T>>,
+        polled: Poll<io::Result<T>>,
     ) -> Poll<io::Result<T>> {
-        if done.is_ready() {
-            return done;
+        if polled.is_ready() {
+            return polled;
         }
-        let cut = |()| Err(io::ErrorKind::ConnectionAborted.into());
-        self.cutoff.poll_cut(context).map(cut)
+        let aborted = |()| Err(io::ErrorKind::ConnectionAborted.into());
+        self.close_handle.poll_closed(context).map(aborted)
     }
 }
 
@@ -112,8 +112,8 @@ impl AsyncRead for Connection {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let done = Pin::new(&mut self.stream).poll_read(context, buffer);
-        self.unless_cut(context, done)
+        let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
+        self.unless_closed(context, polled)
     }
 }
 
@@ -123,8 +123,8 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        let done = Pin::new(&mut self.stream).poll_write(context, bytes);
-        self.unless_cut(context, done)
+        let polled = Pin::new(&mut self.stream).poll_write(context, bytes);
+        self.unless_closed(context, polled)
     }
 
     fn poll_write_vectored(
@@ -132,8 +132,8 @@ impl AsyncWrite for Connection {
         context: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        let done = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
-        self.unless_cut(context, done)
+        let polled = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
+        self.unless_closed(context, polled)
     }
 
     fn is_write_vectored(&self) -> bool {

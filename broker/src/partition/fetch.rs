@@ -11,7 +11,7 @@ use super::route::Route;
 use crate::error::BrokerError;
 
 /// Fetch parameters for the partitions of one leader.
-pub struct ReadTerms {
+pub struct FetchParams {
     /// Wait until there are this many bytes.
     pub bytes_min: usize,
     /// Maximum response size. At least one batch is always returned.
@@ -53,7 +53,7 @@ pub enum Payload {
 }
 
 impl FetchedPartition {
-    pub(crate) fn of(slice: ReadSlice, bounds: Bounds) -> FetchedPartition {
+    pub(crate) fn from_slice(slice: ReadSlice, bounds: Bounds) -> FetchedPartition {
         FetchedPartition {
             bounds: Some(bounds),
             next_offset: slice.next_offset,
@@ -71,7 +71,7 @@ impl FetchedPartition {
     }
 
     /// An empty result. The next fetch starts at `next_offset`.
-    pub(crate) fn nothing(next_offset: Offset, bounds: Option<Bounds>) -> FetchedPartition {
+    pub(crate) fn empty(next_offset: Offset, bounds: Option<Bounds>) -> FetchedPartition {
         FetchedPartition {
             bounds,
             next_offset,

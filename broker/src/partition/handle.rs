@@ -11,14 +11,14 @@ use headwater_record::Offset;
 use tokio::sync::oneshot;
 
 use super::message::{Message, ShardMailbox};
+use super::published::{PublishedState, Publisher};
 use super::reply::{ReplyRoute, ReplyTo};
-use super::shown::{Published, Shown};
 
 /// A partition of this broker.
 pub struct PartitionHandle {
     pub key: PartitionKey,
     /// The state published to readers.
-    pub shown: Arc<Shown>,
+    pub publisher: Arc<Publisher>,
     mailbox: ShardMailbox,
 }
 
@@ -27,14 +27,14 @@ impl PartitionHandle {
     pub fn new(key: PartitionKey, mailbox: ShardMailbox) -> Arc<PartitionHandle> {
         Arc::new(PartitionHandle {
             key,
-            shown: Arc::new(Shown::new(key)),
+            publisher: Arc::new(Publisher::new(key)),
             mailbox,
         })
     }
 
     /// Returns the published state, or `None` while the partition is not open.
-    pub fn published(&self) -> Option<Arc<Published>> {
-        self.shown.published()
+    pub fn published(&self) -> Option<Arc<PublishedState>> {
+        self.publisher.published()
     }
 
     /// Sends a batch to the owning shard. The outcome arrives through `reply`.
@@ -45,17 +45,17 @@ impl PartitionHandle {
 
     /// Advances the log start offset to `before`, or to the high watermark if it is `None`.
     pub async fn delete_records(&self, before: Option<Offset>) -> Result<Outcome, Rejection> {
-        let (sender, answer) = oneshot::channel();
+        let (sender, response) = oneshot::channel();
         let reply = ReplyTo::new(ReplyRoute::Call(sender), None);
         let key = self.key;
         self.mailbox
             .send(Message::DeleteRecords { key, before, reply });
-        answer.await.unwrap_or(Err(Rejection::OutcomeUnknown))
+        response.await.unwrap_or(Err(Rejection::OutcomeUnknown))
     }
 
     /// Returns the tier's view of the log, or `None` once the partition is closed.
     pub async fn tier_view(&self) -> Option<TierView> {
-        self.look(Replica::tier_view).await
+        self.inspect(Replica::tier_view).await
     }
 
     /// Returns the state that accompanies a sealed segment's batches, or `None` once the partition
@@ -65,34 +65,36 @@ impl PartitionHandle {
         base: Offset,
         end: Offset,
     ) -> Option<Result<SegmentContext, LogError>> {
-        self.look(move |replica| replica.log().segment_context(base, end))
+        self.inspect(move |replica| replica.log().segment_context(base, end))
             .await
     }
 
     /// Returns the log's end, or `None` if the partition is closed or could not be opened.
     pub async fn log_end(&self) -> Option<LogEnd> {
-        self.look(|replica| LogEnd::of(replica.log())).await
+        self.inspect(|replica| LogEnd::of(replica.log())).await
     }
 
     /// Returns the producers known to the log, or `None` once the partition is closed.
     pub async fn active_producers(&self) -> Option<Vec<ActiveProducer>> {
-        self.look(|replica| replica.log().active_producers()).await
+        self.inspect(|replica| replica.log().active_producers())
+            .await
     }
 
-    async fn look<T: Send + 'static>(
+    async fn inspect<T: Send + 'static>(
         &self,
-        look: impl FnOnce(&Replica) -> T + Send + 'static,
+        inspect: impl FnOnce(&Replica) -> T + Send + 'static,
     ) -> Option<T> {
-        let (sender, seen) = oneshot::channel();
-        let look = move |replica: &Replica| drop(sender.send(look(replica)));
-        self.mailbox.send(Message::Look(self.key, Box::new(look)));
-        seen.await.ok()
+        let (sender, result) = oneshot::channel();
+        let inspect = move |replica: &Replica| drop(sender.send(inspect(replica)));
+        self.mailbox
+            .send(Message::Inspect(self.key, Box::new(inspect)));
+        result.await.ok()
     }
 
     /// Advances the log start as decided by retention over both disk and tier.
     pub fn retain(&self, start: Offset) {
         self.mailbox
-            .send(Message::To(self.key, Input::Retain { start }));
+            .send(Message::Input(self.key, Input::Retain { start }));
     }
 }
 

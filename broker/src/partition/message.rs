@@ -11,14 +11,14 @@ use headwater_log::{LogError, PartitionKey, RecoveryReport};
 use headwater_record::Offset;
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
+use super::published::Publisher;
 use super::reply::ReplyTo;
-use super::round::RoundDone;
-use super::shown::Shown;
+use super::round::RoundResult;
 
 /// A message to a shard.
 pub enum Message {
     /// Open a partition, creating it if necessary.
-    Open(Box<Open>),
+    Open(Box<OpenRequest>),
     /// Close a partition. Its pending requests are completed, and its files are kept.
     Close {
         key: PartitionKey,
@@ -41,9 +41,9 @@ pub enum Message {
     /// Become the partition's leader or a follower.
     Role(PartitionKey, Role),
     /// A follower's fetch request to this leader.
-    Fetched {
+    FollowerFetch {
         key: PartitionKey,
-        by: Peer,
+        follower: Peer,
         /// The follower's request and progress.
         fetch: Fetch,
     },
@@ -56,13 +56,13 @@ pub enum Message {
         memory: ReplicationMemory,
     },
     /// Any other input for a replica. Ignored if the replica is not open.
-    To(PartitionKey, Input),
+    Input(PartitionKey, Input),
     /// Run a closure on a replica. Ignored if the replica is not open.
-    Look(PartitionKey, Box<dyn FnOnce(&Replica) + Send>),
+    Inspect(PartitionKey, Box<dyn FnOnce(&Replica) + Send>),
     /// Report the state of followers and of the syncer.
-    Survey(oneshot::Sender<Survey>),
+    Health(oneshot::Sender<ShardHealth>),
     /// The syncer has completed a round.
-    RoundDone(RoundDone),
+    RoundDone(RoundResult),
     /// Another shard reports that the data directory has failed.
     StorageFailed,
     /// Complete all requests, sync and close all partitions, and exit the thread.
@@ -73,7 +73,7 @@ pub enum Message {
 }
 
 /// The response to [`Message::Health`].
-pub struct Survey {
+pub struct ShardHealth {
     /// The lag of the followers of the partitions that the shard leads.
     pub followers: FollowerLags,
     /// Age of the running sync round; zero if there is none.
@@ -86,7 +86,7 @@ pub type ReplicationMemory = Arc<[OwnedSemaphorePermit; 2]>;
 
 /// The range of a partition that is in the tier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Tiered {
+pub struct TieredRange {
     /// First offset in the tier.
     pub start: Offset,
     /// Offset after the last one in the tier.
@@ -95,8 +95,8 @@ pub struct Tiered {
     pub eager: bool,
 }
 
-impl From<Tiered> for Input {
-    fn from(Tiered { start, end, eager }: Tiered) -> Input {
+impl From<TieredRange> for Input {
+    fn from(TieredRange { start, end, eager }: TieredRange) -> Input {
         Input::Tiered {
             start,
             end,
@@ -106,14 +106,14 @@ impl From<Tiered> for Input {
 }
 
 /// A request to open a partition.
-pub struct Open {
+pub struct OpenRequest {
     /// The slot in which the partition publishes its state.
-    pub shown: Arc<Shown>,
+    pub publisher: Arc<Publisher>,
     pub config: ReplicaConfig,
     /// The replica's initial role.
     pub role: Role,
     /// The range that is in the tier.
-    pub tiered: Option<Tiered>,
+    pub tiered: Option<TieredRange>,
     /// Whether the broker shut down cleanly, so that no recovery is needed.
     pub clean: bool,
     /// Receives the recovery report.

@@ -3,13 +3,13 @@
 pub mod fetch;
 pub mod handle;
 pub mod message;
+pub mod published;
 pub mod read;
 pub mod registry;
 pub mod reply;
 mod round;
 pub mod route;
 pub mod shard;
-pub mod shown;
 pub mod syncer;
 pub mod tail;
 pub mod wait;

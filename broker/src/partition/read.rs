@@ -8,7 +8,7 @@ use headwater_log::{LogError, ReadSlice};
 use headwater_record::{LeaderEpoch, Offset};
 
 use super::handle::PartitionHandle;
-use super::shown::Published;
+use super::published::PublishedState;
 use super::tail::{TailCache, TailRead};
 use crate::error::BrokerError;
 use crate::limits::DECODED_BYTES_MAX;
@@ -50,7 +50,7 @@ pub struct Bounds {
 
 /// A position resolved to an offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Resolved {
+pub struct ResolvedPosition {
     pub offset: Offset,
     /// The record's timestamp, if a timestamp lookup found a record.
     pub timestamp_ms: Option<i64>,
@@ -58,7 +58,7 @@ pub struct Resolved {
     pub bounds: Bounds,
 }
 
-impl Published {
+impl PublishedState {
     fn bounds(&self) -> Bounds {
         Bounds {
             log_start: self.view.log_start(),
@@ -70,8 +70,8 @@ impl Published {
 
 impl PartitionRef {
     /// Returns the published state, if this broker leads the partition.
-    pub fn published(&self) -> Result<Arc<Published>, BrokerError> {
-        self.led().ok_or_else(|| self.offline())
+    pub fn published(&self) -> Result<Arc<PublishedState>, BrokerError> {
+        self.published_as_leader().ok_or_else(|| self.offline())
     }
 
     /// Builds the error for a partition that this broker currently cannot serve.
@@ -84,7 +84,7 @@ impl PartitionRef {
 
     /// Returns the published state only on the leader. A follower may lag behind what readers have
     /// already seen.
-    fn led(&self) -> Option<Arc<Published>> {
+    fn published_as_leader(&self) -> Option<Arc<PublishedState>> {
         let published = self.handle.published();
         published.filter(|published| published.leader_epoch.is_some())
     }
@@ -97,21 +97,23 @@ impl PartitionRef {
     /// Returns an error if the topic does not have the expected `id`. An empty `id` matches any
     /// topic.
     pub fn check_topic(&self, id: &str) -> Result<(), BrokerError> {
-        let present = self.handle.key.topic;
-        if id.is_empty() || id == present.to_string() {
+        let actual = self.handle.key.topic;
+        if id.is_empty() || id == actual.to_string() {
             return Ok(());
         }
         Err(BrokerError::TopicReplaced {
             topic: self.topic.to_string(),
-            id: present,
+            id: actual,
         })
     }
 
     /// Returns an error if the reader's leader epoch is not the current one.
-    pub fn check_epoch(&self, asked: Option<LeaderEpoch>) -> Result<(), BrokerError> {
+    pub fn check_epoch(&self, requested: Option<LeaderEpoch>) -> Result<(), BrokerError> {
         let actual = self.bounds()?.leader_epoch;
-        match asked {
-            Some(asked) if asked != actual => Err(BrokerError::WrongEpoch { asked, actual }),
+        match requested {
+            Some(requested) if requested != actual => {
+                Err(BrokerError::WrongEpoch { requested, actual })
+            }
             _ => Ok(()),
         }
     }
@@ -121,42 +123,44 @@ impl PartitionRef {
     /// epochs in which the log has no records.
     pub fn epoch_end(
         &self,
-        asked: LeaderEpoch,
+        requested: LeaderEpoch,
     ) -> Result<Option<(LeaderEpoch, Offset)>, BrokerError> {
         let published = self.published()?;
         let view = &published.view;
-        Ok(match asked.cmp(&published.bounds().leader_epoch) {
+        Ok(match requested.cmp(&published.bounds().leader_epoch) {
             Ordering::Greater => None,
-            Ordering::Equal => Some((asked, view.end())),
-            Ordering::Less => view.epoch_end(asked).or(Some((asked, view.epochs_start()))),
+            Ordering::Equal => Some((requested, view.end())),
+            Ordering::Less => view
+                .epoch_end(requested)
+                .or(Some((requested, view.epochs_start()))),
         })
     }
 
     /// Resolves a position. Blocks for a timestamp, which needs a disk read.
-    pub fn resolve(&self, position: Position) -> Result<Resolved, BrokerError> {
+    pub fn resolve(&self, position: Position) -> Result<ResolvedPosition, BrokerError> {
         let published = self.published()?;
         let bounds = published.bounds();
-        let at = |offset| Resolved {
+        let at = |offset| ResolvedPosition {
             offset,
             timestamp_ms: None,
             bounds,
         };
         match position {
-            Position::Offset(asked) => self.in_range(asked, bounds).map(at),
+            Position::Offset(requested) => self.in_range(requested, bounds).map(at),
             Position::Earliest => Ok(at(bounds.log_start)),
             Position::Latest => Ok(at(bounds.high_watermark)),
             Position::Last(count) => {
-                let back = bounds.high_watermark.get().saturating_sub(count);
-                Ok(at(Offset::new(back).max(bounds.log_start)))
+                let start = bounds.high_watermark.get().saturating_sub(count);
+                Ok(at(Offset::new(start).max(bounds.log_start)))
             }
-            Position::Timestamp(asked_ms) => {
+            Position::Timestamp(target_ms) => {
                 let found = published
                     .view
-                    .find_time(asked_ms, bounds.high_watermark, DECODED_BYTES_MAX)
+                    .find_time(target_ms, bounds.high_watermark, DECODED_BYTES_MAX)
                     .map_err(|source| self.read_error(source, bounds))?;
                 Ok(
                     found.map_or(at(bounds.high_watermark), |(offset, timestamp_ms)| {
-                        Resolved {
+                        ResolvedPosition {
                             timestamp_ms: Some(timestamp_ms),
                             ..at(offset)
                         }
@@ -166,13 +170,13 @@ impl PartitionRef {
         }
     }
 
-    fn in_range(&self, asked: i64, bounds: Bounds) -> Result<Offset, BrokerError> {
-        Offset::from_i64(asked)
+    fn in_range(&self, requested: i64, bounds: Bounds) -> Result<Offset, BrokerError> {
+        Offset::from_i64(requested)
             .filter(|offset| (bounds.log_start..=bounds.high_watermark).contains(offset))
             .ok_or_else(|| BrokerError::OffsetOutOfRange {
                 topic: self.topic.to_string(),
                 partition: self.partition,
-                asked,
+                requested,
                 start: bounds.log_start,
                 end: bounds.high_watermark,
             })
@@ -185,11 +189,11 @@ impl PartitionRef {
         let bounds = published.bounds();
         self.in_range(from.to_i64(), bounds)?;
         if from == bounds.high_watermark {
-            let nothing = ReadSlice {
+            let empty = ReadSlice {
                 bytes: bytes::Bytes::new(),
                 next_offset: from,
             };
-            return Ok((nothing, bounds));
+            return Ok((empty, bounds));
         }
         let slice = published
             .view
@@ -206,7 +210,7 @@ impl PartitionRef {
         bytes_max: usize,
         tails: &TailCache,
     ) -> Option<(ReadSlice, Bounds)> {
-        let published = self.led()?;
+        let published = self.published_as_leader()?;
         let bounds = published.bounds();
         let slice = match from == bounds.high_watermark {
             true => ReadSlice {
@@ -217,13 +221,13 @@ impl PartitionRef {
             false if from < bounds.log_start => return None,
             false => {
                 let (view, limit) = (&published.view, bounds.high_watermark);
-                let name = TailRead {
-                    handle: self.handle.shown.number,
+                let key = TailRead {
+                    publisher_id: self.handle.publisher.id,
                     generation: view.generation(),
                     from,
                     limit,
                 };
-                tails.get(name, bytes_max, || view.read_nowait(from, limit, bytes_max))?
+                tails.get(key, bytes_max, || view.read_nowait(from, limit, bytes_max))?
             }
         };
         Some((slice, bounds))
@@ -232,13 +236,11 @@ impl PartitionRef {
     fn read_error(&self, source: LogError, bounds: Bounds) -> BrokerError {
         match source {
             LogError::OutOfRange {
-                requested: asked,
-                start,
-                ..
+                requested, start, ..
             } => BrokerError::OffsetOutOfRange {
                 topic: self.topic.to_string(),
                 partition: self.partition,
-                asked: asked.to_i64(),
+                requested: requested.to_i64(),
                 start,
                 end: bounds.high_watermark,
             },

@@ -22,7 +22,7 @@ pub enum ReplyRoute {
 #[derive(Clone, Copy, Debug)]
 pub struct StreamSlot {
     /// Index of the stream's queue for the batch's partition.
-    pub lane: usize,
+    pub queue: usize,
     /// The batch's sequence number in the stream.
     pub index: u64,
 }

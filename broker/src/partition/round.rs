@@ -21,14 +21,14 @@ impl Round {
     }
 
     /// Drops the epoch and start jobs of partitions that are no longer open.
-    pub fn retain(&mut self, is_here: impl Fn(&PartitionKey) -> bool) {
-        self.epochs.retain(|job| is_here(&job.key));
-        self.starts.retain(|job| is_here(&job.key));
+    pub fn retain(&mut self, is_open: impl Fn(&PartitionKey) -> bool) {
+        self.epochs.retain(|job| is_open(&job.key));
+        self.starts.retain(|job| is_open(&job.key));
     }
 }
 
 /// The result of a sync round.
-pub struct RoundDone {
+pub struct RoundResult {
     /// Partitions with their synced end offsets.
     pub synced: Vec<(PartitionKey, Offset)>,
     /// Partitions whose epochs file now contains the epoch.
@@ -36,5 +36,5 @@ pub struct RoundDone {
     /// Partitions whose log start is now recorded.
     pub starts: Vec<(PartitionKey, Offset)>,
     /// Epoch and start jobs that failed on a full disk. They are retried first in the next round.
-    pub put_off: Round,
+    pub deferred: Round,
 }

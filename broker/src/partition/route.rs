@@ -12,14 +12,14 @@ use crate::error::BrokerError;
 #[derive(Clone)]
 pub enum Route {
     /// This broker leads the partition.
-    Here(PartitionRef),
+    Local(PartitionRef),
     /// Another broker leads the partition.
-    At(Elsewhere),
+    Remote(RemotePartition),
 }
 
 /// A partition that another broker leads.
 #[derive(Clone)]
-pub struct Elsewhere {
+pub struct RemotePartition {
     /// `namespace/name`.
     pub topic: Arc<str>,
     /// The partition.
@@ -31,37 +31,37 @@ impl Route {
     /// The partition's topic, `namespace/name`.
     pub fn topic(&self) -> &Arc<str> {
         match self {
-            Route::Here(partition) => &partition.topic,
-            Route::At(elsewhere) => &elsewhere.topic,
+            Route::Local(partition) => &partition.topic,
+            Route::Remote(elsewhere) => &elsewhere.topic,
         }
     }
 
     /// The partition.
     pub fn key(&self) -> PartitionKey {
         match self {
-            Route::Here(partition) => partition.handle.key,
-            Route::At(elsewhere) => elsewhere.key,
+            Route::Local(partition) => partition.handle.key,
+            Route::Remote(elsewhere) => elsewhere.key,
         }
     }
 
     /// Returns an error if the topic does not have the expected `id`. An empty `id` matches any
     /// topic.
     pub fn check_topic(&self, id: &str) -> Result<(), BrokerError> {
-        let present = self.key().topic;
-        if id.is_empty() || id == present.to_string() {
+        let actual = self.key().topic;
+        if id.is_empty() || id == actual.to_string() {
             return Ok(());
         }
         Err(BrokerError::TopicReplaced {
             topic: self.topic().to_string(),
-            id: present,
+            id: actual,
         })
     }
 
     /// Returns the partition's offsets if it is local and open.
     pub fn bounds(&self) -> Option<Bounds> {
         match self {
-            Route::Here(partition) => partition.bounds().ok(),
-            Route::At(_) => None,
+            Route::Local(partition) => partition.bounds().ok(),
+            Route::Remote(_) => None,
         }
     }
 }

@@ -4,12 +4,12 @@
 //! and executes the outputs. Syncs run concurrently on the shard's [`syncer`]; whatever is appended
 //! meanwhile forms the next group commit.
 
-mod cutting;
-mod followed;
-mod opening;
-mod survey;
+mod followers;
+mod health;
+mod lifecycle;
 #[cfg(test)]
 mod tests;
+mod truncation;
 
 use std::collections::HashMap;
 use std::sync::{Arc, mpsc};
@@ -23,11 +23,11 @@ use headwater_log::{LogError, PartitionKey};
 use tokio::sync::oneshot;
 
 use super::message::{Message, ReplicationMemory, ShardMailbox};
+use super::published::{PublishedState, Publisher};
 use super::reply::ReplyTo;
-use super::round::{Round, RoundDone};
-use super::shown::{Published, Shown};
+use super::round::{Round, RoundResult};
 use super::syncer::{self, ShardEnv, SyncerMailbox};
-use crate::limits::{SHARD_MESSAGES_PER_TURN_MAX, SHARD_TICK};
+use crate::limits::{SHARD_MESSAGES_PER_STEP_MAX, SHARD_TICK};
 use crate::storage::{FailsOnPanic, Storage};
 
 /// Starts a shard's thread.
@@ -48,17 +48,17 @@ pub fn start(index: usize, env: Arc<ShardEnv>) -> std::io::Result<ShardMailbox> 
         round_started: Instant::now(),
         unsynced: Vec::new(),
         reclaim: Vec::new(),
-        replicating: Vec::new(),
-        cuts: Vec::new(),
+        replication_permits: Vec::new(),
+        truncations: Vec::new(),
         marks_are_due: false,
-        ticked_ms: 0,
-        followers_ticked_ms: 0,
+        last_tick_ms: 0,
+        last_follower_tick_ms: 0,
         closing: Vec::new(),
     };
     std::thread::Builder::new()
         .name(format!("shard-{index}"))
         .spawn(move || {
-            let _holds = FailsOnPanic(shard.env.storage.clone());
+            let _guard = FailsOnPanic(shard.env.storage.clone());
             shard.run();
         })?;
     Ok(ShardMailbox(sender))
@@ -69,8 +69,8 @@ struct Slot {
     /// The role that the replica was last assigned.
     role: Role,
     /// The last fetch of each follower.
-    reports: Vec<(Peer, Fetch)>,
-    shown: Arc<Shown>,
+    last_fetches: Vec<(Peer, Fetch)>,
+    publisher: Arc<Publisher>,
     inbox: Vec<Input>,
     /// Whether the partition is listed in `unsynced`.
     sync_wanted: bool,
@@ -95,14 +95,14 @@ struct Shard {
     /// Partitions with segments to unlink.
     reclaim: Vec<PartitionKey>,
     /// Held until the replicas have been stepped.
-    replicating: Vec<ReplicationMemory>,
+    replication_permits: Vec<ReplicationMemory>,
     /// Partitions whose log must be truncated.
-    cuts: Vec<PartitionKey>,
+    truncations: Vec<PartitionKey>,
     /// Whether the syncer may still be writing the sync marks of its last round.
     marks_are_due: bool,
-    ticked_ms: u64,
+    last_tick_ms: u64,
     /// Time of the last tick for leaders that wait for followers.
-    followers_ticked_ms: u64,
+    last_follower_tick_ms: u64,
     /// Callers waiting for the files of closed partitions to be released.
     closing: Vec<oneshot::Sender<()>>,
 }
@@ -120,18 +120,18 @@ impl Shard {
             if let Some(first) = first {
                 self.accept(first, &mut stop);
             }
-            for _ in 1..SHARD_MESSAGES_PER_TURN_MAX {
+            for _ in 1..SHARD_MESSAGES_PER_STEP_MAX {
                 let Ok(message) = self.mailbox.try_recv() else {
                     break;
                 };
                 self.accept(message, &mut stop);
             }
             self.tick();
-            self.take_turns();
+            self.step_replicas();
             // Clear it even if no replica was stepped: a leader's stream waits for this memory.
-            self.replicating.clear();
-            self.cut_logs();
-            self.tell_closed();
+            self.replication_permits.clear();
+            self.truncate_logs();
+            self.notify_closed();
             self.start_round();
             self.reclaim_some();
             if stop.is_some() && !self.round_running && self.replies.is_empty() {
@@ -187,18 +187,22 @@ impl Shard {
                 self.push(key, Input::DeleteRecords { ticket, before });
             }
             Message::Role(key, role) => self.change_role(key, role),
-            Message::Fetched { key, by, fetch } => self.fetched(key, by, fetch),
+            Message::FollowerFetch {
+                key,
+                follower: by,
+                fetch,
+            } => self.on_follower_fetch(key, by, fetch),
             Message::Replicate { key, input, memory } => {
                 self.push(key, input);
-                self.replicating.push(memory);
+                self.replication_permits.push(memory);
             }
-            Message::To(key, input) => self.push(key, input),
-            Message::Look(key, look) => {
+            Message::Input(key, input) => self.push(key, input),
+            Message::Inspect(key, inspect) => {
                 if let Some(slot) = self.slots.get(&key) {
-                    look(&slot.replica);
+                    inspect(&slot.replica);
                 }
             }
-            Message::Survey(reply) => drop(reply.send(self.survey())),
+            Message::Health(reply) => drop(reply.send(self.health())),
             Message::RoundDone(done) => self.round_done(done, stop.is_some()),
             Message::StorageFailed => self.storage_failed(),
             Message::Stop { done } => *stop = Some(done),
@@ -232,7 +236,7 @@ impl Shard {
         }
     }
 
-    fn take_turns(&mut self) {
+    fn step_replicas(&mut self) {
         if self.touched.is_empty() {
             return;
         }
@@ -249,12 +253,12 @@ impl Shard {
                 self.env.metrics.observe_append(started.elapsed());
             }
             for output in outputs {
-                self.carry_out(key, output);
+                self.execute(key, output);
             }
         }
     }
 
-    fn carry_out(&mut self, key: PartitionKey, output: Output) {
+    fn execute(&mut self, key: PartitionKey, output: Output) {
         match output {
             Output::Complete(ticket, result) => {
                 if let Some(reply) = self.replies.remove(&ticket) {
@@ -270,10 +274,10 @@ impl Shard {
             Output::Fetch(fetch) => {
                 let leader = self.slots.get(&key).and_then(|slot| slot.role.leader());
                 if let Some(leader) = leader {
-                    self.env.fetches.ask(leader, key, fetch);
+                    self.env.fetches.submit(leader, key, fetch);
                 }
             }
-            Output::NeedTruncate => self.cuts.push(key),
+            Output::NeedTruncate => self.truncations.push(key),
             Output::ChangeInSync(proposed) => {
                 if let Some(Peer { broker, .. }) = proposed.resign_in_favor_of {
                     tracing::warn!(?key, follower = %broker, "resigning: a follower holds records that this leader lacks");
@@ -296,14 +300,14 @@ impl Shard {
             return;
         };
         let log = slot.replica.log();
-        slot.shown.publish(Some(Published {
+        slot.publisher.publish(Some(PublishedState {
             view: slot.replica.view(),
             high_watermark: slot.replica.high_watermark(),
             synced_end: log.synced_end(),
-            leads: slot.role.leading_epoch(),
+            leading_epoch: slot.role.leading_epoch(),
             leader_epoch: slot.replica.leader_epoch(),
             role_epoch: slot.role.epoch(),
-            agreement: slot.replica.log_match(),
+            log_match: slot.replica.log_match(),
             unverified: slot.replica.unverified(),
             size_bytes: log.size_bytes(),
             segments: log.segment_count(),
@@ -318,7 +322,7 @@ impl Shard {
         if self.round_running || self.env.storage.has_failed() {
             return;
         }
-        if !self.cuts.is_empty() {
+        if !self.truncations.is_empty() {
             return self.await_marks();
         }
         for key in std::mem::take(&mut self.unsynced) {
@@ -334,10 +338,10 @@ impl Shard {
         }
     }
 
-    fn round_done(&mut self, done: RoundDone, is_stopping: bool) {
+    fn round_done(&mut self, done: RoundResult, is_stopping: bool) {
         self.round_running = false;
         self.marks_are_due = !done.synced.is_empty();
-        self.put_off(done.put_off, is_stopping);
+        self.defer(done.deferred, is_stopping);
         for (key, epoch) in done.epochs {
             self.push(key, Input::EpochStarted(epoch));
         }
@@ -351,14 +355,14 @@ impl Shard {
 
     /// Requeues the jobs that failed on a full disk, ahead of newer ones. A stopping shard does not
     /// wait for them.
-    fn put_off(&mut self, mut round: Round, is_stopping: bool) {
+    fn defer(&mut self, mut round: Round, is_stopping: bool) {
         round.retain(|key| self.slots.contains_key(key));
         if !is_stopping {
             self.round.epochs.splice(..0, round.epochs);
             self.round.starts.splice(..0, round.starts);
         } else if !round.is_empty() && !self.replies.is_empty() {
             let storage = &self.env.storage;
-            storage.give_up("the disk is full while the broker is stopping");
+            storage.abort("the disk is full while the broker is stopping");
         }
     }
 

@@ -15,7 +15,7 @@ use headwater_log::{Checkpoint, EpochJob, LogEnv, LogError, PartitionKey, StartJ
 use headwater_record::Offset;
 
 use super::message::{Message, ShardMailbox};
-use super::round::{Round, RoundDone};
+use super::round::{Round, RoundResult};
 use crate::clock::Clock;
 use crate::limits::{
     CHECKPOINT_SYNCS_PER_THREAD, FULL_RETRY_INTERVAL, JOURNAL_CHECKPOINT_INTERVAL, SYNC_MARKS_IDLE,
@@ -65,13 +65,13 @@ pub fn start(
         index,
         env,
         shard,
-        checkpointed: Instant::now(),
+        last_checkpoint: Instant::now(),
         marks_are_due: false,
     };
     thread::Builder::new()
         .name(format!("sync-{index}"))
         .spawn(move || {
-            let _holds = FailsOnPanic(syncer.env.storage.clone());
+            let _guard = FailsOnPanic(syncer.env.storage.clone());
             syncer.run(&mailbox);
         })?;
     Ok(SyncerMailbox(sender))
@@ -82,7 +82,7 @@ struct Syncer {
     env: Arc<ShardEnv>,
     shard: ShardMailbox,
     /// Start time of the last journal checkpoint.
-    checkpointed: Instant,
+    last_checkpoint: Instant,
     /// Whether the previous round synced segment files. No journal covers them, so their marks must
     /// be synced.
     marks_are_due: bool,
@@ -119,10 +119,10 @@ impl Syncer {
 
     fn run_round(&mut self, mut round: Round) -> Result<(), LogError> {
         let started = Instant::now();
-        let put_off = Round {
+        let deferred = Round {
             syncs: Vec::new(),
-            epochs: self.run_while_room(&mut round.epochs, EpochJob::run)?,
-            starts: self.run_while_room(&mut round.starts, StartJob::run)?,
+            epochs: self.run_until_full(&mut round.epochs, EpochJob::run)?,
+            starts: self.run_until_full(&mut round.starts, StartJob::run)?,
         };
         self.sync_all(&round.syncs)?;
         // After the first failure, nothing in this data directory is confirmed, even if its own
@@ -130,11 +130,11 @@ impl Syncer {
         if self.env.storage.has_failed() {
             return Ok(());
         }
-        if !put_off.is_empty() {
+        if !deferred.is_empty() {
             thread::sleep(FULL_RETRY_INTERVAL);
         }
         let synced: Vec<_> = round.syncs.iter().map(|job| (job.key, job.end)).collect();
-        let done = RoundDone {
+        let done = RoundResult {
             epochs: round
                 .epochs
                 .iter()
@@ -146,7 +146,7 @@ impl Syncer {
                 .map(|job| (job.key, job.log_start))
                 .collect(),
             synced: synced.clone(),
-            put_off,
+            deferred,
         };
         self.env
             .metrics
@@ -164,14 +164,14 @@ impl Syncer {
     }
 
     /// Runs jobs in order until the disk is full, and returns the rest.
-    fn run_while_room<J>(
+    fn run_until_full<J>(
         &self,
         jobs: &mut Vec<J>,
         run: impl Fn(&J) -> Result<(), LogError>,
     ) -> Result<Vec<J>, LogError> {
-        for at in 0..jobs.len() {
-            if !self.with_reserve(|| run(&jobs[at]))? {
-                return Ok(jobs.split_off(at));
+        for index in 0..jobs.len() {
+            if !self.with_reserve(|| run(&jobs[index]))? {
+                return Ok(jobs.split_off(index));
             }
         }
         Ok(Vec::new())
@@ -201,16 +201,21 @@ impl Syncer {
 
     /// Starts a journal checkpoint on its own thread, if one is due.
     fn checkpoint_if_due(&mut self) -> Result<(), LogError> {
-        let long = self.checkpointed.elapsed() >= JOURNAL_CHECKPOINT_INTERVAL;
-        let Some(checkpoint) = self.env.log.journal.begin_checkpoint(self.index, long) else {
+        let is_overdue = self.last_checkpoint.elapsed() >= JOURNAL_CHECKPOINT_INTERVAL;
+        let Some(checkpoint) = self
+            .env
+            .log
+            .journal
+            .begin_checkpoint(self.index, is_overdue)
+        else {
             return Ok(());
         };
-        self.checkpointed = Instant::now();
+        self.last_checkpoint = Instant::now();
         let env = self.env.clone();
         let spawned = thread::Builder::new()
             .name(format!("checkpoint-{}", self.index))
             .spawn(move || {
-                let _holds = FailsOnPanic(env.storage.clone());
+                let _guard = FailsOnPanic(env.storage.clone());
                 if let Err(error) = run_checkpoint(&env, checkpoint) {
                     env.storage.fail(&error);
                 }

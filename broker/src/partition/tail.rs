@@ -14,7 +14,7 @@ use crate::limits::{KIB, TAIL_CACHE_BYTES};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct TailRead {
     /// The id of the partition's publisher.
-    pub(super) handle: u64,
+    pub(super) publisher_id: u64,
     /// The view's generation. After a truncation, the same offsets may hold other records.
     pub(super) generation: u64,
     pub(super) from: Offset,
@@ -55,16 +55,16 @@ impl TailCache {
     /// result.
     pub(super) fn get(
         &self,
-        name: TailRead,
+        key: TailRead,
         bytes_max: usize,
         read: impl FnOnce() -> Option<ReadSlice>,
     ) -> Option<ReadSlice> {
-        let held = self.0.get(&name);
-        if let Some(held) = held.filter(|held| held.bytes.len() <= bytes_max) {
-            return Some(held);
+        let cached = self.0.get(&key);
+        if let Some(cached) = cached.filter(|cached| cached.bytes.len() <= bytes_max) {
+            return Some(cached);
         }
         let slice = read()?;
-        self.0.insert(name, slice.clone());
+        self.0.insert(key, slice.clone());
         Some(slice)
     }
 }
@@ -81,52 +81,56 @@ mod tests {
         })
     }
 
-    fn name(from: u64) -> TailRead {
+    fn key(from: u64) -> TailRead {
         TailRead {
-            handle: 0,
+            publisher_id: 0,
             generation: 0,
             from: Offset::new(from),
             limit: Offset::new(1_000),
         }
     }
 
-    fn held(cache: &TailCache, name: TailRead, bytes_max: usize) -> Option<usize> {
+    fn cached_len(cache: &TailCache, name: TailRead, bytes_max: usize) -> Option<usize> {
         let held = cache.get(name, bytes_max, || None);
         held.map(|slice| slice.bytes.len())
     }
 
     #[test]
-    fn what_one_has_read_the_next_need_not() {
+    fn a_second_reader_gets_the_cached_result() {
         let cache = TailCache::default();
-        assert_eq!(held(&cache, name(0), 100), None);
-        cache.get(name(0), 100, || slice(100)).unwrap();
-        assert_eq!(held(&cache, name(0), 100), Some(100));
-        assert_eq!(held(&cache, name(0), 99), None, "larger than requested");
+        assert_eq!(cached_len(&cache, key(0), 100), None);
+        cache.get(key(0), 100, || slice(100)).unwrap();
+        assert_eq!(cached_len(&cache, key(0), 100), Some(100));
+        assert_eq!(
+            cached_len(&cache, key(0), 99),
+            None,
+            "larger than requested"
+        );
         let others = [
             TailRead {
-                handle: 1,
-                ..name(0)
+                publisher_id: 1,
+                ..key(0)
             },
             TailRead {
                 generation: 1,
-                ..name(0)
+                ..key(0)
             },
             TailRead {
                 limit: Offset::new(1_001),
-                ..name(0)
+                ..key(0)
             },
-            name(1),
+            key(1),
         ];
         for other in others {
-            assert_eq!(held(&cache, other, 100), None, "{other:?}");
+            assert_eq!(cached_len(&cache, other, 100), None, "{other:?}");
         }
     }
 
     #[test]
-    fn it_holds_no_more_than_its_bound() {
+    fn the_cache_stays_within_its_capacity() {
         let cache = TailCache::default();
         for from in 0..1_000 {
-            cache.get(name(from), 1 << 20, || slice(256 << 10)).unwrap();
+            cache.get(key(from), 1 << 20, || slice(256 << 10)).unwrap();
             assert!(cache.0.weight() <= TAIL_CACHE_BYTES);
         }
         assert!(cache.0.len() > 1, "the cache is not empty");

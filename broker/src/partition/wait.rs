@@ -9,30 +9,30 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 /// Dropped waiters are purged when a list reaches this length, and each time it has doubled since.
-const WAITERS_BEFORE_SWEEP: usize = 64;
+const WAITERS_BEFORE_PURGE: usize = 64;
 
 /// Waits for several partitions, each identified by a token of the caller's choice.
 #[derive(Default)]
 pub struct Waiter {
-    news: Mutex<Vec<usize>>,
+    updated: Mutex<Vec<usize>>,
     notify: Notify,
 }
 
 impl Waiter {
     /// Waits for updates, and returns the tokens of the updated partitions; at least one.
-    pub async fn news(&self) -> Vec<usize> {
+    pub async fn updated(&self) -> Vec<usize> {
         loop {
-            let news = std::mem::take(&mut *self.news.lock());
-            if !news.is_empty() {
-                return news;
+            let updated = std::mem::take(&mut *self.updated.lock());
+            if !updated.is_empty() {
+                return updated;
             }
             self.notify.notified().await;
         }
     }
 
     /// Reports an update of the partition with this token.
-    pub fn wake(&self, place: usize) {
-        self.news.lock().push(place);
+    pub fn wake(&self, token: usize) {
+        self.updated.lock().push(token);
         self.notify.notify_one();
     }
 }
@@ -44,24 +44,24 @@ pub(super) struct Waiters(Mutex<List>);
 #[derive(Default)]
 struct List {
     waiting: Vec<(Weak<Waiter>, usize)>,
-    sweep_at: usize,
+    purge_at: usize,
 }
 
 impl Waiters {
-    pub(super) fn add(&self, waiter: &Arc<Waiter>, place: usize) {
+    pub(super) fn add(&self, waiter: &Arc<Waiter>, token: usize) {
         let mut list = self.0.lock();
-        if list.waiting.len() >= list.sweep_at.max(WAITERS_BEFORE_SWEEP) {
+        if list.waiting.len() >= list.purge_at.max(WAITERS_BEFORE_PURGE) {
             list.waiting.retain(|(waiter, _)| waiter.strong_count() > 0);
-            list.sweep_at = 2 * list.waiting.len();
+            list.purge_at = 2 * list.waiting.len();
         }
-        list.waiting.push((Arc::downgrade(waiter), place));
+        list.waiting.push((Arc::downgrade(waiter), token));
     }
 
     pub(super) fn wake_all(&self) {
         let waiting = std::mem::take(&mut self.0.lock().waiting);
-        for (waiter, place) in waiting {
+        for (waiter, token) in waiting {
             if let Some(waiter) = waiter.upgrade() {
-                waiter.wake(place);
+                waiter.wake(token);
             }
         }
     }
@@ -74,38 +74,38 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_partition_with_news_is_named_once() {
+    fn each_updated_partition_is_reported_once() {
         let partitions = [Waiters::default(), Waiters::default(), Waiters::default()];
         let waiter = Arc::new(Waiter::default());
-        for (place, partition) in partitions.iter().enumerate() {
-            partition.add(&waiter, place);
+        for (token, partition) in partitions.iter().enumerate() {
+            partition.add(&waiter, token);
         }
-        assert_eq!(waiter.news().now_or_never(), None);
+        assert_eq!(waiter.updated().now_or_never(), None);
         partitions[2].wake_all();
         partitions[0].wake_all();
         partitions[0].wake_all();
-        assert_eq!(waiter.news().now_or_never(), Some(vec![2, 0]));
+        assert_eq!(waiter.updated().now_or_never(), Some(vec![2, 0]));
         assert_eq!(
-            waiter.news().now_or_never(),
+            waiter.updated().now_or_never(),
             None,
             "the waiter has not registered again"
         );
     }
 
     #[test]
-    fn those_who_have_gone_take_no_room_and_little_time() {
+    fn dropped_waiters_are_purged() {
         let partition = Waiters::default();
-        let stays = Arc::new(Waiter::default());
-        for place in 0..1_000 {
-            partition.add(&stays, place);
+        let live = Arc::new(Waiter::default());
+        for token in 0..1_000 {
+            partition.add(&live, token);
             for _ in 0..10 {
                 partition.add(&Arc::default(), 0);
             }
         }
-        let left = partition.0.lock().waiting.len();
+        let remaining = partition.0.lock().waiting.len();
         assert!(
-            (1_000..=2_000 + WAITERS_BEFORE_SWEEP).contains(&left),
-            "{left}"
+            (1_000..=2_000 + WAITERS_BEFORE_PURGE).contains(&remaining),
+            "{remaining}"
         );
     }
 }

@@ -24,14 +24,14 @@ use crate::net::INTERNAL_LISTENER;
 use crate::secret::Secret;
 
 /// Returns the newest metadata image.
-pub type Images = Arc<dyn Fn() -> Arc<Image> + Send + Sync>;
+pub type ImageSource = Arc<dyn Fn() -> Arc<Image> + Send + Sync>;
 
 /// Carries the sender's cluster id in every request between brokers.
 pub(crate) const CLUSTER_HEADER: &str = "headwater-cluster";
 
 /// A connection to another broker. It connects on the first call and reconnects after a failure.
 /// Its calls carry the cluster secret.
-pub type PeerChannel = InterceptedService<Channel, ShowSecret>;
+pub type PeerChannel = InterceptedService<Channel, AuthInterceptor>;
 
 /// A kind of traffic. Each has its own connection to a peer, so that a stalled one blocks no other.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -70,11 +70,11 @@ pub struct Peers {
     cluster: Arc<OnceLock<ClusterId>>,
     /// The addresses that brokers have reported themselves. They are newer than the metadata, which
     /// some brokers do not have yet.
-    told: Mutex<HashMap<BrokerId, Learnt>>,
+    reported: Mutex<HashMap<BrokerId, ReportedAddress>>,
 }
 
 /// An address that overrides the metadata until the broker's registration changes.
-struct Learnt {
+struct ReportedAddress {
     address: String,
     /// The broker's epoch and address in the image when it reported this address.
     registration: Option<(BrokerEpoch, String)>,
@@ -96,13 +96,13 @@ impl Peers {
             follower_windows_bytes,
             cluster: Arc::default(),
             channels: Mutex::default(),
-            told: Mutex::default(),
+            reported: Mutex::default(),
         }
     }
 
     /// Returns the quorum's connection to a broker, or `None` if its internal address is unknown.
     /// Must be called within a Tokio runtime.
-    pub fn to(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
+    pub fn quorum_channel(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
         self.for_traffic(image, broker, Traffic::Quorum)
     }
 
@@ -113,8 +113,8 @@ impl Peers {
         broker: BrokerId,
         traffic: Traffic,
     ) -> Option<PeerChannel> {
-        let told = self.learnt(image, broker);
-        let address = match &told {
+        let reported = self.reported_address(image, broker);
+        let address = match &reported {
             Some(address) => address,
             None => image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?,
         };
@@ -141,7 +141,7 @@ impl Peers {
     /// Queries the process at `address` for its cluster id and, if it has registered, its broker
     /// id.
     pub(crate) async fn identify(&self, address: &str) -> Option<(ClusterId, Option<BrokerId>)> {
-        let mut client = BrokerServiceClient::new(self.at(address)?);
+        let mut client = BrokerServiceClient::new(self.channel_to_address(address)?);
         let response = timeout(
             PEER_IDENTIFY_TIMEOUT,
             client.get_broker(GetBrokerRequest {}),
@@ -152,22 +152,22 @@ impl Peers {
     }
 
     /// Records the address that a broker has reported.
-    pub(crate) fn learn(&self, image: &Image, broker: BrokerId, address: &str) {
-        let learnt = Learnt {
+    pub(crate) fn record_address(&self, image: &Image, broker: BrokerId, address: &str) {
+        let entry = ReportedAddress {
             address: address.to_owned(),
             registration: registration(image, broker),
         };
-        self.told.lock().insert(broker, learnt);
+        self.reported.lock().insert(broker, entry);
     }
 
-    fn learnt(&self, image: &Image, broker: BrokerId) -> Option<String> {
-        let told = self.told.lock();
-        let learnt = told.get(&broker)?;
-        (learnt.registration == registration(image, broker)).then(|| learnt.address.clone())
+    fn reported_address(&self, image: &Image, broker: BrokerId) -> Option<String> {
+        let reported = self.reported.lock();
+        let entry = reported.get(&broker)?;
+        (entry.registration == registration(image, broker)).then(|| entry.address.clone())
     }
 
     /// Returns the connection to `host:port`, or `None` if the address is invalid.
-    pub fn at(&self, address: &str) -> Option<PeerChannel> {
+    pub fn channel_to_address(&self, address: &str) -> Option<PeerChannel> {
         self.connect(address, Traffic::Quorum, HTTP2_STREAM_WINDOW_BYTES)
     }
 
@@ -183,7 +183,7 @@ impl Peers {
     }
 
     /// Opens a dedicated connection, so that a stalled probe blocks no other traffic.
-    pub(crate) fn connect_anew(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
+    pub(crate) fn connect_dedicated(&self, image: &Image, broker: BrokerId) -> Option<PeerChannel> {
         let address = image.broker(broker)?.addresses.get(INTERNAL_LISTENER)?;
         self.open(address, HTTP2_STREAM_WINDOW_BYTES)
     }
@@ -198,8 +198,8 @@ impl Peers {
             .initial_stream_window_size(window_bytes)
             .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES)
             .connect_lazy();
-        let show = ShowSecret(self.secret.clone(), self.cluster.clone());
-        Some(InterceptedService::new(channel, show))
+        let interceptor = AuthInterceptor(self.secret.clone(), self.cluster.clone());
+        Some(InterceptedService::new(channel, interceptor))
     }
 }
 
@@ -214,14 +214,14 @@ fn follower_window_bytes(total_bytes: u64, brokers: usize) -> u32 {
 
 /// Adds the cluster's secret and id to each call.
 #[derive(Clone)]
-pub struct ShowSecret(Arc<Secret>, Arc<OnceLock<ClusterId>>);
+pub struct AuthInterceptor(Arc<Secret>, Arc<OnceLock<ClusterId>>);
 
-impl Interceptor for ShowSecret {
+impl Interceptor for AuthInterceptor {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        let shown = format!("Bearer {}", self.0.text());
-        let shown = MetadataValue::try_from(shown).expect("a secret is made of digits");
+        let bearer = format!("Bearer {}", self.0.text());
+        let bearer = MetadataValue::try_from(bearer).expect("a secret is made of digits");
         let metadata = request.metadata_mut();
-        metadata.insert("authorization", shown);
+        metadata.insert("authorization", bearer);
         metadata.insert("headwater-role", MetadataValue::from_static("broker"));
         if let Some(cluster) = self.1.get() {
             let cluster = MetadataValue::try_from(cluster.to_string()).expect("a UUID is ASCII");

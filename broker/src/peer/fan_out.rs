@@ -17,8 +17,8 @@ use crate::peer::PeerChannel;
 
 /// The outcome of a fan-out, in the order in which the brokers were given.
 pub(crate) struct Responses<T> {
-    pub(crate) answered: Vec<(BrokerId, T)>,
-    pub(crate) unanswered: Vec<v1::UnansweredBroker>,
+    pub(crate) succeeded: Vec<(BrokerId, T)>,
+    pub(crate) failed: Vec<v1::UnansweredBroker>,
 }
 
 /// The client for requests to several brokers.
@@ -32,9 +32,9 @@ pub(crate) struct RemoteBrokers<'a> {
 impl RemoteBrokers<'_> {
     /// Every registered broker except this one, fenced or not.
     pub(crate) fn other_brokers(self) -> Vec<BrokerId> {
-        let (image, own) = (self.metadata.image(), self.metadata.own());
+        let (image, own_id) = (self.metadata.image(), self.metadata.own_id());
         let ids = image.brokers().map(|broker| broker.id);
-        ids.filter(|id| *id != own).collect()
+        ids.filter(|id| *id != own_id).collect()
     }
 
     /// Sends `message` to the internal listeners of `brokers`. Returns within `timeout`, usually a [`report_timeout`].
@@ -57,37 +57,34 @@ impl RemoteBrokers<'_> {
             request.set_timeout(timeout);
             let channel = forwarding.and_then(|forwarding| forwarding.channel(id).ok());
             let response = channel.map(|channel| call(channel, request));
-            calls.push(async move { (id, within(timeout, response).await) });
+            calls.push(async move { (id, await_response(timeout, response).await) });
         }
-        let (mut answered, mut unanswered) = (Vec::new(), Vec::new());
+        let (mut succeeded, mut failed) = (Vec::new(), Vec::new());
         for (id, result) in join_all(calls).await {
             match result {
-                Ok(response) => answered.push((id, response)),
-                Err(error) => unanswered.push(v1::UnansweredBroker {
+                Ok(response) => succeeded.push((id, response)),
+                Err(error) => failed.push(v1::UnansweredBroker {
                     broker_id: id.0 as i32,
                     error,
                 }),
             }
         }
-        Responses {
-            answered,
-            unanswered,
-        }
+        Responses { succeeded, failed }
     }
 }
 
-async fn within<T>(
+async fn await_response<T>(
     timeout: Duration,
     response: Option<impl Future<Output = Result<Response<T>, Status>>>,
 ) -> Result<T, String> {
     let response = response.ok_or("its internal address is not known")?;
-    let late = || format!("no response within {} ms", timeout.as_millis());
+    let timed_out = || format!("no response within {} ms", timeout.as_millis());
     let result = tokio::time::timeout(timeout, response).await;
-    let result = result.map_err(|_| late())?;
+    let result = result.map_err(|_| timed_out())?;
     result
         .map(Response::into_inner)
         .map_err(|status| match status.code() {
-            Code::Cancelled | Code::DeadlineExceeded => late(),
+            Code::Cancelled | Code::DeadlineExceeded => timed_out(),
             Code::Unimplemented => "its version does not support this request".to_owned(),
             _ => root_cause(&status),
         })

@@ -20,7 +20,7 @@ impl FindingService for FindingServer {
         &self,
         request: Request<v1::ResolveLostObjectsRequest>,
     ) -> Result<Response<v1::ResolveLostObjectsResponse>, Status> {
-        resolve_here(&self.0, &request.into_inner().partitions);
+        resolve_locally(&self.0, &request.into_inner().partitions);
         Ok(Response::new(v1::ResolveLostObjectsResponse {}))
     }
 }
@@ -28,11 +28,11 @@ impl FindingService for FindingServer {
 impl RemoteBrokers<'_> {
     /// Resolves `TIER_OBJECT_LOST` for these partitions on all brokers. A broker that does not
     /// respond keeps it until the next verification.
-    pub(crate) async fn resolve_everywhere(self, findings: &Findings, partitions: &[String]) {
+    pub(crate) async fn resolve_on_all_brokers(self, findings: &Findings, partitions: &[String]) {
         if partitions.is_empty() {
             return;
         }
-        resolve_here(findings, partitions);
+        resolve_locally(findings, partitions);
         let request = v1::ResolveLostObjectsRequest {
             partitions: partitions.to_vec(),
         };
@@ -45,7 +45,7 @@ impl RemoteBrokers<'_> {
     }
 }
 
-fn resolve_here(findings: &Findings, partitions: &[String]) {
+fn resolve_locally(findings: &Findings, partitions: &[String]) {
     let intact: HashSet<_> = partitions.iter().collect();
     findings.resolve(|finding| {
         finding.reason == FindingReason::TierObjectLost && intact.contains(&finding.subject)

@@ -15,4 +15,4 @@ pub mod replica_service;
 pub mod replication;
 
 pub(crate) use connections::CLUSTER_HEADER;
-pub use connections::{Images, PeerChannel, Peers, ShowSecret, Traffic};
+pub use connections::{AuthInterceptor, ImageSource, PeerChannel, Peers, Traffic};

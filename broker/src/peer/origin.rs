@@ -8,7 +8,7 @@ use tonic::{Request, Status};
 use uuid::Uuid;
 
 use crate::peer::CLUSTER_HEADER;
-use crate::rpc::status::refused;
+use crate::rpc::status::rejected;
 
 /// The sender of a request on the internal listener, according to its headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,7 +32,7 @@ impl Origin {
             Ok(cluster) => Ok(Origin::Broker(ClusterId(cluster))),
             Err(_) => {
                 let message = format!("{CLUSTER_HEADER}: give the cluster's UUID");
-                Err(refused(Reason::InvalidField, message))
+                Err(rejected(Reason::InvalidField, message))
             }
         }
     }
@@ -44,20 +44,22 @@ impl Origin {
     }
 
     /// Accepts a missing id only while the cluster may still have brokers that send none.
-    pub(crate) fn check(self, own: ClusterId, image: &Image) -> Result<(), Status> {
+    pub(crate) fn check(self, own_cluster: ClusterId, image: &Image) -> Result<(), Status> {
         // The feature level of an empty image says nothing about the cluster that this broker is
         // joining.
         let is_id_required = image.cluster().is_some() && image.feature_level() >= SAFETY_LEVEL;
         let message = match self {
-            Origin::Broker(other) if other != own => {
-                format!("{CLUSTER_HEADER}: this broker belongs to cluster {own}, not {other}")
+            Origin::Broker(other) if other != own_cluster => {
+                format!(
+                    "{CLUSTER_HEADER}: this broker belongs to cluster {own_cluster}, not {other}"
+                )
             }
             Origin::UnidentifiedBroker if is_id_required => format!(
-                "{CLUSTER_HEADER}: required from feature level {SAFETY_LEVEL} on; this broker belongs to cluster {own}"
+                "{CLUSTER_HEADER}: required from feature level {SAFETY_LEVEL} on; this broker belongs to cluster {own_cluster}"
             ),
             _ => return Ok(()),
         };
-        Err(refused(Reason::WrongCluster, message))
+        Err(rejected(Reason::WrongCluster, message))
     }
 }
 

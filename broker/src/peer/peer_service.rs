@@ -12,7 +12,7 @@ use tonic::{Request, Response, Status};
 
 use crate::config::Settings;
 use crate::metadata::MetadataHandle;
-use crate::rpc::status::{refused, status};
+use crate::rpc::status::{rejected, status};
 
 pub(crate) struct Peer {
     pub(crate) settings: Arc<Settings>,
@@ -22,12 +22,12 @@ pub(crate) struct Peer {
 impl Peer {
     /// Fails until this broker has the metadata of the caller's cluster.
     fn metadata(&self, cluster_id: &str) -> Result<MetadataHandle, Status> {
-        let starting = || refused(Reason::NotServing, "this broker has no metadata yet");
+        let starting = || rejected(Reason::NotServing, "this broker has no metadata yet");
         let metadata = self.metadata.borrow().clone().ok_or_else(starting)?;
-        let own = metadata.image().cluster().ok_or_else(starting)?.id;
-        if own.to_string() != cluster_id {
-            let message = format!("cluster_id: this broker belongs to cluster {own}");
-            return Err(refused(Reason::WrongCluster, message));
+        let own_cluster = metadata.image().cluster().ok_or_else(starting)?.id;
+        if own_cluster.to_string() != cluster_id {
+            let message = format!("cluster_id: this broker belongs to cluster {own_cluster}");
+            return Err(rejected(Reason::WrongCluster, message));
         }
         Ok(metadata)
     }
@@ -41,13 +41,13 @@ impl PeerService for Peer {
     ) -> Result<Response<v1::GetTopicDefaultsResponse>, Status> {
         let request = request.into_inner();
         let metadata = self.metadata(&request.cluster_id)?;
-        if metadata.own().0 as i32 != request.broker_id {
-            let message = format!("broker_id: this is broker {}", metadata.own());
-            return Err(refused(Reason::InvalidField, message));
+        if metadata.own_id().0 as i32 != request.broker_id {
+            let message = format!("broker_id: this is broker {}", metadata.own_id());
+            return Err(rejected(Reason::InvalidField, message));
         }
         let command = Command::SetTopicDefaults(self.settings.topics.for_cluster());
         let command = EncodedCommand::encode(&command, &metadata.image());
-        let command = command.map_err(|refused| status(&refused.into()))?.into();
+        let command = command.map_err(|rejected| status(&rejected.into()))?.into();
         Ok(Response::new(v1::GetTopicDefaultsResponse { command }))
     }
 

@@ -16,14 +16,14 @@ use super::origin::Origin;
 use crate::limits::FOREIGN_WARNING_INTERVAL;
 use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
-use crate::rpc::status::{refused, status};
+use crate::rpc::status::{rejected, status};
 
 /// Serves other brokers as soon as this one has metadata.
 pub(crate) struct Quorum {
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
     pub(crate) peers: Arc<Peers>,
     /// Becomes `true` when the broker stops.
-    pub(crate) unserved: watch::Receiver<bool>,
+    pub(crate) stopped_serving: watch::Receiver<bool>,
     /// Time of the last warning about a broker of another cluster.
     pub(crate) warned_at: Mutex<Option<Instant>>,
 }
@@ -31,7 +31,7 @@ pub(crate) struct Quorum {
 impl Quorum {
     fn metadata(&self) -> Result<(MetadataHandle, ClusterId), Status> {
         let metadata = self.metadata.borrow().clone().zip(self.peers.cluster());
-        metadata.ok_or_else(|| refused(Reason::NotServing, "this broker has no metadata yet"))
+        metadata.ok_or_else(|| rejected(Reason::NotServing, "this broker has no metadata yet"))
     }
 
     /// Accepts a stream if its first message is addressed to this broker and comes from its
@@ -42,10 +42,10 @@ impl Quorum {
         first: &v1::DeliverRequest,
     ) -> Result<MetadataHandle, Status> {
         let (metadata, own_cluster) = self.metadata()?;
-        let (own, address) = (metadata.own(), &first.address);
-        if ![0, own.0 as i32].contains(&first.recipient_id) {
-            let message = format!("recipient_id: this is broker {own}");
-            return Err(refused(Reason::BrokerNotFound, message));
+        let (own_id, address) = (metadata.own_id(), &first.address);
+        if ![0, own_id.0 as i32].contains(&first.recipient_id) {
+            let message = format!("recipient_id: this is broker {own_id}");
+            return Err(rejected(Reason::BrokerNotFound, message));
         }
         let cluster = match origin {
             Origin::Broker(cluster) => cluster,
@@ -54,19 +54,19 @@ impl Quorum {
                 let identity = self.peers.identify(address).await;
                 let message = format!("address: {address} does not report a cluster id");
                 let (cluster, _) =
-                    identity.ok_or_else(|| refused(Reason::WrongCluster, message))?;
+                    identity.ok_or_else(|| rejected(Reason::WrongCluster, message))?;
                 cluster
             }
         };
         if let Err(status) = Origin::Broker(cluster).check(own_cluster, &metadata.image()) {
-            self.warn_of(cluster, address);
+            self.warn_foreign_cluster(cluster, address);
             metadata.claimed_by(cluster);
             return Err(status);
         }
         Ok(metadata)
     }
 
-    fn warn_of(&self, cluster: ClusterId, address: &str) {
+    fn warn_foreign_cluster(&self, cluster: ClusterId, address: &str) {
         let mut warned_at = self.warned_at.lock();
         if warned_at.is_none_or(|at| at.elapsed() >= FOREIGN_WARNING_INTERVAL) {
             *warned_at = Some(Instant::now());
@@ -89,8 +89,8 @@ impl QuorumService for Quorum {
         }
         let command = EncodedCommand::from_bytes(request.into_inner().command);
         let command = command.and_then(|command| command.decode());
-        let Command::RegisterBroker(register) = command.map_err(unreadable)? else {
-            return Err(refused(
+        let Command::RegisterBroker(register) = command.map_err(malformed)? else {
+            return Err(rejected(
                 Reason::InvalidField,
                 "command: it is not a registration",
             ));
@@ -115,8 +115,8 @@ impl QuorumService for Quorum {
         }
         origin.check(cluster, &metadata.image())?;
         let command = EncodedCommand::from_bytes(request.into_inner().command);
-        let placed = metadata.place(command.map_err(unreadable)?).await;
-        let position = placed.map(|at| v1::LogPosition {
+        let appended = metadata.append(command.map_err(malformed)?).await;
+        let position = appended.map(|at| v1::LogPosition {
             term: at.term as i64,
             index: at.index as i64,
         });
@@ -130,11 +130,11 @@ impl QuorumService for Quorum {
         let origin = Origin::of(&request);
         let mut accepted = None;
         let mut messages = request.into_inner();
-        let mut unserved = self.unserved.clone();
+        let mut stopped_serving = self.stopped_serving.clone();
         loop {
             let message = tokio::select! {
                 message = messages.message() => message?,
-                _ = unserved.wait_for(|unserved| *unserved) => None,
+                _ = stopped_serving.wait_for(|stopped_serving| *stopped_serving) => None,
             };
             let Some(message) = message else { break };
             let from = BrokerId(message.broker_id as u32);
@@ -142,14 +142,15 @@ impl QuorumService for Quorum {
                 Some(metadata) => metadata,
                 None => accepted.insert(self.accept(origin, &message).await?),
             };
-            self.peers.learn(&metadata.image(), from, &message.address);
+            self.peers
+                .record_address(&metadata.image(), from, &message.address);
             let delivered = metadata.deliver(from, message.message);
-            delivered.map_err(unreadable)?;
+            delivered.map_err(malformed)?;
         }
         Ok(Response::new(v1::DeliverResponse {}))
     }
 }
 
-fn unreadable(error: WireError) -> Status {
-    refused(Reason::InvalidRequest, error.to_string())
+fn malformed(error: WireError) -> Status {
+    rejected(Reason::InvalidRequest, error.to_string())
 }

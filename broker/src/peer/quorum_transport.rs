@@ -16,13 +16,13 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use crate::limits::{QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_REDIAL};
-use crate::metadata::{Forwarded, Parcel, QuorumLink, StartTransport};
+use crate::metadata::{ForwardOutcome, Outgoing, QuorumLink, StartTransport};
 use crate::peer::Peers;
 
 /// `address` is this broker's internal listener, as `host:port`.
 pub(crate) fn starter(peers: Arc<Peers>, address: String) -> StartTransport {
     Box::new(|link, parcels| {
-        let transport = Post {
+        let transport = Transport {
             peers,
             address,
             link,
@@ -32,39 +32,39 @@ pub(crate) fn starter(peers: Arc<Peers>, address: String) -> StartTransport {
 }
 
 /// Sends outgoing messages until its channel is closed.
-struct Post {
+struct Transport {
     peers: Arc<Peers>,
     /// This broker's internal address.
     address: String,
     link: QuorumLink,
 }
 
-impl Post {
-    async fn run(self, mut parcels: mpsc::UnboundedReceiver<Parcel>) {
-        let post = Arc::new(self);
-        let mut lines: HashMap<BrokerId, mpsc::Sender<Message>> = HashMap::new();
-        while let Some(parcel) = parcels.recv().await {
-            match parcel {
-                Parcel::Message { to, message } => {
-                    let line = lines.entry(to).or_insert_with(|| {
-                        let (line, messages) = mpsc::channel(QUORUM_MESSAGES_WAITING_MAX);
-                        tokio::spawn(post.clone().deliver(to, messages));
-                        line
+impl Transport {
+    async fn run(self, mut outgoing: mpsc::UnboundedReceiver<Outgoing>) {
+        let transport = Arc::new(self);
+        let mut queues: HashMap<BrokerId, mpsc::Sender<Message>> = HashMap::new();
+        while let Some(item) = outgoing.recv().await {
+            match item {
+                Outgoing::Message { to, message } => {
+                    let queue = queues.entry(to).or_insert_with(|| {
+                        let (queue, messages) = mpsc::channel(QUORUM_MESSAGES_WAITING_MAX);
+                        tokio::spawn(transport.clone().deliver(to, messages));
+                        queue
                     });
                     // Drop the message if the peer's queue is full. Raft resends it.
-                    drop(line.try_send(message));
+                    drop(queue.try_send(message));
                 }
-                Parcel::Command {
+                Outgoing::Command {
                     to,
                     ticket,
                     command,
-                } => drop(tokio::spawn(post.clone().propose(to, ticket, command))),
+                } => drop(tokio::spawn(transport.clone().propose(to, ticket, command))),
             }
         }
     }
 
     fn client(&self, to: BrokerId) -> Option<QuorumServiceClient<crate::peer::PeerChannel>> {
-        let channel = self.peers.to(&self.link.image.load(), to)?;
+        let channel = self.peers.quorum_channel(&self.link.image.load(), to)?;
         Some(QuorumServiceClient::new(channel))
     }
 
@@ -103,25 +103,25 @@ impl Post {
     /// Forwards a command to the quorum's leader.
     async fn propose(self: Arc<Self>, to: BrokerId, ticket: Ticket, command: EncodedCommand) {
         let forwarded = match self.client(to) {
-            None => Forwarded::NotPlaced,
+            None => ForwardOutcome::NotAppended,
             Some(mut client) => {
                 let command = Bytes::from(command);
                 let request = v1::ProposeRequest { command };
                 let call = client.propose(request);
                 match tokio::time::timeout(QUORUM_PROPOSE_TIMEOUT, call).await {
                     Ok(Ok(response)) => match response.into_inner().position {
-                        Some(at) => Forwarded::Placed(Position {
+                        Some(at) => ForwardOutcome::Appended(Position {
                             term: at.term as u64,
                             index: at.index as u64,
                         }),
-                        None => Forwarded::NotPlaced,
+                        None => ForwardOutcome::NotAppended,
                     },
-                    Ok(Err(status)) if was_never_sent(&status) => Forwarded::NotPlaced,
-                    Ok(Err(_)) | Err(_) => Forwarded::Unknown,
+                    Ok(Err(status)) if was_never_sent(&status) => ForwardOutcome::NotAppended,
+                    Ok(Err(_)) | Err(_) => ForwardOutcome::Unknown,
                 }
             }
         };
-        if matches!(forwarded, Forwarded::NotPlaced) {
+        if matches!(forwarded, ForwardOutcome::NotAppended) {
             // Back off, because the next leader is not known immediately.
             tokio::time::sleep(QUORUM_REDIAL).await;
         }

@@ -85,8 +85,8 @@ impl RemoteBrokers<'_> {
         };
         let (others, request) = (self.other_brokers(), v1::DescribeLogDirRequest {});
         let responses = self.fan_out(others, REPORT_TIMEOUT, request, call).await;
-        let mut dirs = vec![(self.metadata.own(), Some(local))];
-        for (id, response) in responses.answered {
+        let mut dirs = vec![(self.metadata.own_id(), Some(local))];
+        for (id, response) in responses.succeeded {
             let size = |replica: v1::ReplicaSize| Some((key(replica.key)?, replica.size_bytes));
             let dir = LogDir {
                 path: response.path,
@@ -96,8 +96,8 @@ impl RemoteBrokers<'_> {
             };
             dirs.push((id, Some(dir)));
         }
-        let silent = responses.unanswered.iter();
-        dirs.extend(silent.map(|broker| (BrokerId(broker.broker_id as u32), None)));
+        let unresponsive = responses.failed.iter();
+        dirs.extend(unresponsive.map(|broker| (BrokerId(broker.broker_id as u32), None)));
         dirs.sort_by_key(|(id, _)| *id);
         dirs
     }
@@ -116,14 +116,14 @@ impl RemoteBrokers<'_> {
         let key = Some(key_to_wire(key));
         let request = v1::ListProducersRequest { key };
         let responses = self.fan_out([broker], REPORT_TIMEOUT, request, call);
-        let (_, response) = responses.await.answered.pop()?;
-        let read = |producer: v1::ActiveProducer| ActiveProducer {
+        let (_, response) = responses.await.succeeded.pop()?;
+        let from_wire = |producer: v1::ActiveProducer| ActiveProducer {
             id: producer.id,
             epoch: producer.epoch as i16,
             last_sequence: producer.last_sequence,
             append_time_ms: producer.append_time_ms,
         };
-        Some(response.producers.into_iter().map(read).collect())
+        Some(response.producers.into_iter().map(from_wire).collect())
     }
 }
 

@@ -14,33 +14,34 @@ use tokio::sync::{Notify, watch};
 /// The followers' fetches, by leader.
 #[derive(Default)]
 pub struct Fetches {
-    leaders: Mutex<HashMap<BrokerId, Arc<Lane>>>,
+    leaders: Mutex<HashMap<BrokerId, Arc<FetchQueue>>>,
     added: watch::Sender<()>,
 }
 
 impl Fetches {
     /// Sets a follower's current fetch, which includes its progress.
-    pub fn ask(&self, leader: BrokerId, key: PartitionKey, fetch: Fetch) {
+    pub fn submit(&self, leader: BrokerId, key: PartitionKey, fetch: Fetch) {
         let mut leaders = self.leaders.lock();
-        let lane = leaders.entry(leader).or_insert_with(|| {
+        let queue = leaders.entry(leader).or_insert_with(|| {
             self.added.send_replace(());
             Arc::default()
         });
-        lane.ask(key, fetch);
+        queue.submit(key, fetch);
     }
 
     /// Stops following `leader` in this partition.
     pub fn forget(&self, leader: BrokerId, key: PartitionKey) {
-        if let Some(lane) = self.leaders.lock().get(&leader) {
-            lane.state.lock().partitions.remove(&key);
+        if let Some(queue) = self.leaders.lock().get(&leader) {
+            queue.state.lock().partitions.remove(&key);
         }
     }
 
     /// Returns all leaders that have been followed so far.
-    pub(crate) fn leaders(&self) -> Vec<(BrokerId, Arc<Lane>)> {
+    pub(crate) fn leaders(&self) -> Vec<(BrokerId, Arc<FetchQueue>)> {
         let leaders = self.leaders.lock();
         let all = leaders.iter();
-        all.map(|(leader, lane)| (*leader, lane.clone())).collect()
+        all.map(|(leader, queue)| (*leader, queue.clone()))
+            .collect()
     }
 
     /// Subscribes to the addition of leaders.
@@ -51,138 +52,142 @@ impl Fetches {
 
 /// The fetches to send to one leader.
 #[derive(Default)]
-pub(crate) struct Lane {
+pub(crate) struct FetchQueue {
     state: Mutex<State>,
-    news: Notify,
+    notify: Notify,
 }
 
 #[derive(Default)]
 struct State {
-    partitions: HashMap<PartitionKey, Wanted>,
+    partitions: HashMap<PartitionKey, FetchState>,
     /// Partitions whose latest fetch has not been sent.
-    unsaid: VecDeque<PartitionKey>,
+    unsent: VecDeque<PartitionKey>,
     /// The response times of partitions that have made no new request since.
-    answered: HashMap<PartitionKey, Instant>,
+    responded_at: HashMap<PartitionKey, Instant>,
 }
 
-struct Wanted {
+struct FetchState {
     fetch: Fetch,
     /// The fetch last sent to the leader; `None` if it must be sent again.
-    said: Option<Fetch>,
+    sent: Option<Fetch>,
     /// Whether the partition is listed in `unsent`.
-    is_unsaid: bool,
+    is_unsent: bool,
 }
 
 /// A partition's entry in a replication request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Said {
+pub(crate) struct FetchUpdate {
     pub(crate) key: PartitionKey,
     pub(crate) fetch: Fetch,
     /// Whether it requests records, rather than only reporting how far the follower has stored.
-    pub(crate) asks: bool,
+    pub(crate) wants_records: bool,
 }
 
-impl Lane {
-    fn ask(&self, key: PartitionKey, fetch: Fetch) {
+impl FetchQueue {
+    fn submit(&self, key: PartitionKey, fetch: Fetch) {
         let mut state = self.state.lock();
         let state = &mut *state;
-        let wanted = state.partitions.entry(key).or_insert(Wanted {
+        let entry = state.partitions.entry(key).or_insert(FetchState {
             fetch,
-            said: None,
-            is_unsaid: false,
+            sent: None,
+            is_unsent: false,
         });
-        if !wanted.fetch.is_same_request(&fetch) {
-            state.answered.remove(&key);
+        if !entry.fetch.is_same_request(&fetch) {
+            state.responded_at.remove(&key);
         }
-        wanted.fetch = fetch;
-        if !std::mem::replace(&mut wanted.is_unsaid, true) {
-            state.unsaid.push_back(key);
+        entry.fetch = fetch;
+        if !std::mem::replace(&mut entry.is_unsent, true) {
+            state.unsent.push_back(key);
         }
-        self.news.notify_one();
+        self.notify.notify_one();
     }
 
     /// Marks all fetches as unsent, because a new stream has no state.
-    pub(crate) fn begin(&self) {
+    pub(crate) fn reset(&self) {
         let mut state = self.state.lock();
         let state = &mut *state;
-        state.answered.clear();
-        state.unsaid = state.partitions.keys().copied().collect();
-        for wanted in state.partitions.values_mut() {
-            wanted.said = None;
-            wanted.is_unsaid = true;
+        state.responded_at.clear();
+        state.unsent = state.partitions.keys().copied().collect();
+        for entry in state.partitions.values_mut() {
+            entry.sent = None;
+            entry.is_unsent = true;
         }
     }
 
     /// Waits until at least one partition is followed.
-    pub(crate) async fn is_wanted(&self) {
+    pub(crate) async fn wait_until_needed(&self) {
         while self.state.lock().partitions.is_empty() {
-            self.news.notified().await;
+            self.notify.notified().await;
         }
     }
 
     /// Waits for unsent updates, and returns at least one and at most `partitions_max`.
-    pub(crate) async fn news(&self, partitions_max: usize) -> Vec<Said> {
+    pub(crate) async fn updates(&self, partitions_max: usize) -> Vec<FetchUpdate> {
         loop {
-            let news = self.state.lock().take(partitions_max);
-            if !news.is_empty() {
-                return news;
+            let updates = self.state.lock().take(partitions_max);
+            if !updates.is_empty() {
+                return updates;
             }
-            self.news.notified().await;
+            self.notify.notified().await;
         }
     }
 
     /// Records that the leader has responded to a partition's last fetch. Returns whether the
     /// partition is still followed.
-    pub(crate) fn answered(&self, key: PartitionKey) -> bool {
+    pub(crate) fn mark_responded(&self, key: PartitionKey) -> bool {
         let mut state = self.state.lock();
-        let is_wanted = state.partitions.contains_key(&key);
-        if is_wanted {
-            state.answered.insert(key, Instant::now());
+        let is_followed = state.partitions.contains_key(&key);
+        if is_followed {
+            state.responded_at.insert(key, Instant::now());
         }
-        is_wanted
+        is_followed
     }
 
     /// Resends the fetches that got a response at least `after` ago and are unchanged: their
     /// replica could not append the records.
-    pub(crate) fn ask_again(&self, after: Duration) {
+    pub(crate) fn refetch(&self, after: Duration) {
         let mut state = self.state.lock();
         let state = &mut *state;
-        let (partitions, unsaid) = (&mut state.partitions, &mut state.unsaid);
-        state.answered.retain(|key, answered| {
-            if answered.elapsed() < after {
+        let (partitions, unsent) = (&mut state.partitions, &mut state.unsent);
+        state.responded_at.retain(|key, responded_at| {
+            if responded_at.elapsed() < after {
                 return true;
             }
-            if let Some(wanted) = partitions.get_mut(key) {
-                wanted.said = None;
-                if !std::mem::replace(&mut wanted.is_unsaid, true) {
-                    unsaid.push_back(*key);
+            if let Some(entry) = partitions.get_mut(key) {
+                entry.sent = None;
+                if !std::mem::replace(&mut entry.is_unsent, true) {
+                    unsent.push_back(*key);
                 }
             }
             false
         });
-        if !state.unsaid.is_empty() {
-            self.news.notify_one();
+        if !state.unsent.is_empty() {
+            self.notify.notify_one();
         }
     }
 }
 
 impl State {
-    fn take(&mut self, partitions_max: usize) -> Vec<Said> {
-        let count = self.unsaid.len().min(partitions_max);
-        let mut news = Vec::with_capacity(count);
-        for key in self.unsaid.drain(..count) {
-            let Some(wanted) = self.partitions.get_mut(&key) else {
+    fn take(&mut self, partitions_max: usize) -> Vec<FetchUpdate> {
+        let count = self.unsent.len().min(partitions_max);
+        let mut updates = Vec::with_capacity(count);
+        for key in self.unsent.drain(..count) {
+            let Some(entry) = self.partitions.get_mut(&key) else {
                 continue;
             };
-            let fetch = wanted.fetch;
-            wanted.is_unsaid = false;
-            let said = wanted.said.replace(fetch);
-            if said != Some(fetch) {
-                let asks = !said.is_some_and(|said| said.is_same_request(&fetch));
-                news.push(Said { key, fetch, asks });
+            let fetch = entry.fetch;
+            entry.is_unsent = false;
+            let sent = entry.sent.replace(fetch);
+            if sent != Some(fetch) {
+                let wants_records = !sent.is_some_and(|sent| sent.is_same_request(&fetch));
+                updates.push(FetchUpdate {
+                    key,
+                    fetch,
+                    wants_records,
+                });
             }
         }
-        news
+        updates
     }
 }
 
@@ -213,57 +218,63 @@ mod tests {
         }
     }
 
-    fn news(lane: &Lane) -> Vec<(u32, Fetch, bool)> {
-        let news = lane.news(2).now_or_never().unwrap_or_default();
-        let news = news.into_iter();
-        news.map(|said| (said.key.index, said.fetch, said.asks))
+    fn updates(queue: &FetchQueue) -> Vec<(u32, Fetch, bool)> {
+        let updates = queue.updates(2).now_or_never().unwrap_or_default();
+        let updates = updates.into_iter();
+        updates
+            .map(|update| (update.key.index, update.fetch, update.wants_records))
             .collect()
     }
 
     #[test]
-    fn only_news_are_said_and_only_another_place_asks() {
+    fn only_changes_are_sent_and_only_a_new_position_requests_records() {
         let fetches = Fetches::default();
-        fetches.ask(LEADER, key(0), at(0, 0));
-        fetches.ask(LEADER, key(0), at(5, 0));
-        let (_, lane) = fetches.leaders().pop().unwrap();
-        assert_eq!(news(&lane), [(0, at(5, 0), true)]);
-        assert_eq!(news(&lane), []);
-        fetches.ask(LEADER, key(0), at(5, 5));
-        assert_eq!(news(&lane), [(0, at(5, 5), false)]);
-        fetches.ask(LEADER, key(0), at(5, 5));
-        assert_eq!(news(&lane), []);
+        fetches.submit(LEADER, key(0), at(0, 0));
+        fetches.submit(LEADER, key(0), at(5, 0));
+        let (_, queue) = fetches.leaders().pop().unwrap();
+        assert_eq!(updates(&queue), [(0, at(5, 0), true)]);
+        assert_eq!(updates(&queue), []);
+        fetches.submit(LEADER, key(0), at(5, 5));
+        assert_eq!(updates(&queue), [(0, at(5, 5), false)]);
+        fetches.submit(LEADER, key(0), at(5, 5));
+        assert_eq!(updates(&queue), []);
         fetches.forget(LEADER, key(0));
-        lane.begin();
-        assert_eq!(news(&lane), []);
+        queue.reset();
+        assert_eq!(updates(&queue), []);
     }
 
     #[test]
-    fn a_new_stream_is_told_everything_in_parts() {
+    fn a_new_stream_resends_all_fetches_in_parts() {
         let fetches = Fetches::default();
-        (0..3).for_each(|index| fetches.ask(LEADER, key(index), at(0, 0)));
-        let (_, lane) = fetches.leaders().pop().unwrap();
+        (0..3).for_each(|index| fetches.submit(LEADER, key(index), at(0, 0)));
+        let (_, queue) = fetches.leaders().pop().unwrap();
         for _ in 0..2 {
-            lane.begin();
-            let (first, rest) = (news(&lane), news(&lane));
+            queue.reset();
+            let (first, rest) = (updates(&queue), updates(&queue));
             assert_eq!((first.len(), rest.len()), (2, 1));
-            assert!(first.iter().chain(&rest).all(|(.., asks)| *asks));
+            assert!(
+                first
+                    .iter()
+                    .chain(&rest)
+                    .all(|(.., wants_records)| *wants_records)
+            );
         }
     }
 
     #[test]
-    fn a_replica_that_did_not_take_the_answer_asks_again() {
+    fn a_replica_that_could_not_append_the_response_fetches_again() {
         let fetches = Fetches::default();
-        (0..2).for_each(|index| fetches.ask(LEADER, key(index), at(0, 0)));
-        let (_, lane) = fetches.leaders().pop().unwrap();
-        assert_eq!(news(&lane).len(), 2);
-        assert!(lane.answered(key(0)) && lane.answered(key(1)));
-        fetches.ask(LEADER, key(0), at(5, 0));
-        assert_eq!(news(&lane), [(0, at(5, 0), true)]);
-        lane.ask_again(Duration::from_secs(60));
-        assert_eq!(news(&lane), []);
-        lane.ask_again(Duration::ZERO);
-        assert_eq!(news(&lane), [(1, at(0, 0), true)]);
-        lane.ask_again(Duration::ZERO);
-        assert_eq!(news(&lane), []);
+        (0..2).for_each(|index| fetches.submit(LEADER, key(index), at(0, 0)));
+        let (_, queue) = fetches.leaders().pop().unwrap();
+        assert_eq!(updates(&queue).len(), 2);
+        assert!(queue.mark_responded(key(0)) && queue.mark_responded(key(1)));
+        fetches.submit(LEADER, key(0), at(5, 0));
+        assert_eq!(updates(&queue), [(0, at(5, 0), true)]);
+        queue.refetch(Duration::from_secs(60));
+        assert_eq!(updates(&queue), []);
+        queue.refetch(Duration::ZERO);
+        assert_eq!(updates(&queue), [(1, at(0, 0), true)]);
+        queue.refetch(Duration::ZERO);
+        assert_eq!(updates(&queue), []);
     }
 }

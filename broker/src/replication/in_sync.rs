@@ -16,14 +16,14 @@ use tokio::sync::Notify;
 #[derive(Default)]
 pub struct InSyncProposals {
     waiting: Mutex<BTreeMap<PartitionKey, ProposedInSync>>,
-    news: Notify,
+    notify: Notify,
 }
 
 impl InSyncProposals {
     /// Queues a leader's ISR change, replacing its previous one.
     pub fn propose(&self, key: PartitionKey, proposed: ProposedInSync) {
         self.waiting.lock().insert(key, proposed);
-        self.news.notify_one();
+        self.notify.notify_one();
     }
 
     /// Waits for changes to propose.
@@ -33,7 +33,7 @@ impl InSyncProposals {
             if !changes.is_empty() {
                 return ChangeInSync { broker, changes };
             }
-            self.news.notified().await;
+            self.notify.notified().await;
         }
     }
 

@@ -16,9 +16,9 @@ use headwater_tier::Head;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{RestoreOptions, Step, stop};
+use super::{RestoreOptions, Step, stop_if_requested};
 use crate::clock::boot_id;
-use crate::group::RESTORED;
+use crate::group::RESTORED_OFFSETS_FILE;
 use crate::tier::metadata_head;
 
 /// Marker file that exists for the whole duration of a restore. No broker starts while it exists.
@@ -26,25 +26,25 @@ const MARKER: &str = "unfinished-restore";
 const MARKER_NEW: &str = "unfinished-restore.new";
 
 /// The entries that a restore creates. A restarted restore removes and recreates them.
-const MADE: [&str; 6] = [
+const CREATED_ENTRIES: [&str; 6] = [
     "metadata",
     "topics",
     "marks",
     "identity",
     "identity.new",
-    RESTORED,
+    RESTORED_OFFSETS_FILE,
 ];
 
 /// Entries allowed in an otherwise empty directory: the lock file, a temporary marker, and
 /// `lost+found` of a new file system.
-const NOTHING: [&str; 3] = ["LOCK", MARKER_NEW, "lost+found"];
+const IGNORED_ENTRIES: [&str; 3] = ["LOCK", MARKER_NEW, "lost+found"];
 
 /// Size of the file cache during seeding, which opens files one at a time.
 const OPEN_FILES_MAX: usize = 16;
 
 /// The parameters of an unfinished restore, stored in the marker file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Unfinished {
+pub(super) struct UnfinishedRestore {
     /// The redacted URL of the source bucket.
     pub(super) from: String,
     /// The old cluster.
@@ -57,38 +57,38 @@ pub(super) struct Unfinished {
 
 /// The state of the target directory.
 #[derive(Debug)]
-pub(super) enum Contents {
+pub(super) enum DirectoryState {
     Empty,
-    Unfinished(Unfinished),
+    Unfinished(UnfinishedRestore),
 }
 
 /// Inspects the target directory. Fails unless it is empty or holds an unfinished restore.
-pub(super) fn look(dir: &Path) -> anyhow::Result<Contents> {
-    let shown = dir.display();
-    if let Some(unfinished) = marker(dir)? {
-        return Ok(Contents::Unfinished(unfinished));
+pub(super) fn inspect(dir: &Path) -> anyhow::Result<DirectoryState> {
+    let dir_display = dir.display();
+    if let Some(unfinished) = read_marker(dir)? {
+        return Ok(DirectoryState::Unfinished(unfinished));
     }
     let entries = match fs::read_dir(dir) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Contents::Empty),
-        entries => entries.with_context(|| format!("reading the data directory {shown}"))?,
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(DirectoryState::Empty),
+        entries => entries.with_context(|| format!("reading the data directory {dir_display}"))?,
     };
     for entry in entries {
         let name = entry
-            .with_context(|| format!("listing {shown}"))?
+            .with_context(|| format!("listing {dir_display}"))?
             .file_name();
         ensure!(
-            NOTHING.iter().any(|known| name == *known),
-            "the data directory {shown} is not empty (it contains {}): choose another with \
+            IGNORED_ENTRIES.iter().any(|known| name == *known),
+            "the data directory {dir_display} is not empty (it contains {}): choose another with \
              --data-dir; a restore never overwrites a broker",
             name.display()
         );
     }
-    Ok(Contents::Empty)
+    Ok(DirectoryState::Empty)
 }
 
 /// Fails if the directory holds an unfinished restore. Called at broker startup.
 pub(crate) fn check_finished(dir: &Path) -> anyhow::Result<()> {
-    match marker(dir)? {
+    match read_marker(dir)? {
         None => Ok(()),
         Some(unfinished) => bail!(
             "a restore into the data directory {} was not finished; run it again: {}; or remove \
@@ -99,7 +99,7 @@ pub(crate) fn check_finished(dir: &Path) -> anyhow::Result<()> {
     }
 }
 
-fn marker(dir: &Path) -> anyhow::Result<Option<Unfinished>> {
+fn read_marker(dir: &Path) -> anyhow::Result<Option<UnfinishedRestore>> {
     let path = dir.join(MARKER);
     let text = match fs::read(&path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
@@ -115,12 +115,14 @@ fn marker(dir: &Path) -> anyhow::Result<Option<Unfinished>> {
     read.map(Some)
 }
 
-impl Unfinished {
+impl UnfinishedRestore {
     /// Fails unless the new invocation requests the same restore.
     pub(super) fn check_same(&self, url: &str, options: &RestoreOptions) -> anyhow::Result<()> {
         let same = self.from == url
             && self.adopt == options.adopt
-            && options.cluster.is_none_or(|asked| asked == self.cluster);
+            && options
+                .cluster
+                .is_none_or(|requested_cluster| requested_cluster == self.cluster);
         ensure!(
             same,
             "the data directory {} holds an unfinished restore; finish it: {}; or remove the directory and start over",
@@ -131,7 +133,7 @@ impl Unfinished {
     }
 
     fn command(&self, dir: &Path) -> String {
-        let Unfinished {
+        let UnfinishedRestore {
             from,
             cluster,
             adopt,
@@ -167,22 +169,23 @@ pub(super) struct Directory {
 }
 
 /// Durably marks the directory as unfinished, and removes the leftovers of an earlier attempt.
-pub(super) fn begin(dir: &Path, unfinished: &Unfinished) -> anyhow::Result<Directory> {
-    let shown = dir.display();
-    let disk = OsDisk::open(dir).with_context(|| format!("opening the data directory {shown}"))?;
+pub(super) fn begin(dir: &Path, unfinished: &UnfinishedRestore) -> anyhow::Result<Directory> {
+    let dir_display = dir.display();
+    let disk =
+        OsDisk::open(dir).with_context(|| format!("opening the data directory {dir_display}"))?;
     // Check again under the lock: another process may have started using the directory.
-    look(dir)?;
-    let marked = mark(&disk, unfinished);
-    marked.with_context(|| format!("writing {MARKER} in {shown}"))?;
-    for name in MADE {
-        remove(&dir.join(name)).with_context(|| format!("removing {name} in {shown}"))?;
+    inspect(dir)?;
+    let marked = write_marker(&disk, unfinished);
+    marked.with_context(|| format!("writing {MARKER} in {dir_display}"))?;
+    for name in CREATED_ENTRIES {
+        remove(&dir.join(name)).with_context(|| format!("removing {name} in {dir_display}"))?;
     }
     Ok(Directory {
         disk: Arc::new(disk),
     })
 }
 
-fn mark(disk: &OsDisk, unfinished: &Unfinished) -> anyhow::Result<()> {
+fn write_marker(disk: &OsDisk, unfinished: &UnfinishedRestore) -> anyhow::Result<()> {
     let text = serde_json::to_vec_pretty(unfinished)?;
     let file = disk.open(Path::new(MARKER_NEW), true)?;
     file.truncate(0)?;
@@ -223,7 +226,7 @@ impl Directory {
         for (key, seed) in &plan.seeds {
             Log::seed(&env, *key, seed)?;
         }
-        stop(stop_before, Step::Metadata)?;
+        stop_if_requested(stop_before, Step::Metadata)?;
         let cluster = Cluster {
             id: plan.cluster,
             first_storage: identity.storage(),
@@ -240,11 +243,11 @@ impl Directory {
         }
         drop(LocalBackend::create_with(disk.clone(), image)?);
         if !plan.groups.is_empty() {
-            let file = disk.open(Path::new(RESTORED), true)?;
+            let file = disk.open(Path::new(RESTORED_OFFSETS_FILE), true)?;
             file.write_at(&[&GroupOffsets::encode(&plan.groups)], 0)?;
             file.sync()?;
         }
-        stop(stop_before, Step::Finish)?;
+        stop_if_requested(stop_before, Step::Finish)?;
         disk.remove_file(Path::new(MARKER))?;
         Ok(disk.sync_dir(Path::new(""))?)
     }
@@ -255,22 +258,22 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_empty_directory_is_taken() {
+    fn only_an_empty_directory_is_accepted() {
         let dir = tempfile::tempdir().unwrap();
         let absent = dir.path().join("absent");
-        assert!(matches!(look(&absent), Ok(Contents::Empty)));
+        assert!(matches!(inspect(&absent), Ok(DirectoryState::Empty)));
         fs::write(dir.path().join("LOCK"), "").unwrap();
         fs::create_dir(dir.path().join("lost+found")).unwrap();
-        assert!(matches!(look(dir.path()), Ok(Contents::Empty)));
+        assert!(matches!(inspect(dir.path()), Ok(DirectoryState::Empty)));
         fs::write(dir.path().join("note.txt"), "").unwrap();
-        let error = look(dir.path()).unwrap_err().to_string();
+        let error = inspect(dir.path()).unwrap_err().to_string();
         assert!(error.contains("it contains note.txt"), "{error}");
     }
 
     #[test]
-    fn an_unfinished_restore_says_how_to_go_on() {
+    fn an_unfinished_restore_reports_how_to_resume() {
         let dir = tempfile::tempdir().unwrap();
-        let unfinished = Unfinished {
+        let unfinished = UnfinishedRestore {
             from: "s3://b/p".to_owned(),
             cluster: Uuid::from_u128(1),
             new_cluster: Uuid::from_u128(2),
@@ -284,8 +287,8 @@ mod tests {
             "{error}"
         );
         assert!(error.contains("--adopt"), "{error}");
-        match look(dir.path()) {
-            Ok(Contents::Unfinished(found)) => assert_eq!(found, unfinished),
+        match inspect(dir.path()) {
+            Ok(DirectoryState::Unfinished(found)) => assert_eq!(found, unfinished),
             found => panic!("{found:?}"),
         }
         fs::write(dir.path().join(MARKER), "{").unwrap();

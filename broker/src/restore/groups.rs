@@ -9,31 +9,36 @@ use headwater_core::metadata::Image;
 use headwater_log::PartitionKey;
 use headwater_tier::{Tier, bucket};
 
-use super::partition::Survey;
-use super::{LoweredOffset, UnreadObject};
+use super::partition::PartitionScan;
+use super::{LoweredOffset, UnreadableObject};
 
 /// The restored committed offsets.
 #[derive(Default)]
-pub(super) struct Groups {
+pub(super) struct RestoredGroups {
     /// No offset is past the end of its partition.
     pub(super) offsets: Vec<GroupOffsets>,
     /// The offsets that were past the end and were lowered.
     pub(super) lowered: Vec<LoweredOffset>,
     /// Unreadable objects for which an older version was used.
-    pub(super) unread: Vec<UnreadObject>,
+    pub(super) unreadable: Vec<UnreadableObject>,
 }
 
-impl Groups {
+impl RestoredGroups {
     pub(super) async fn read(
         old: &Tier,
         image: &Image,
-        surveys: &[Survey],
-    ) -> anyhow::Result<Groups> {
+        partition_scans: &[PartitionScan],
+    ) -> anyhow::Result<RestoredGroups> {
         let found = bucket::groups(old.store(), old.cluster()).await;
-        let mut groups = Groups::default();
+        let mut groups = RestoredGroups::default();
         for newest in found.context("reading committed offsets")? {
-            let object = |(object, why)| UnreadObject { object, why };
-            groups.unread.extend(newest.skipped.into_iter().map(object));
+            let object = |(object, reason)| UnreadableObject {
+                object,
+                why: reason,
+            };
+            groups
+                .unreadable
+                .extend(newest.skipped.into_iter().map(object));
             if let Some(snapshot) = newest.found {
                 let offsets = GroupOffsets::decode(&snapshot.image);
                 groups
@@ -41,7 +46,9 @@ impl Groups {
                     .extend(offsets.context("reading committed offsets")?);
             }
         }
-        let ends = surveys.iter().map(|survey| (survey.key, survey.seed.end));
+        let ends = partition_scans
+            .iter()
+            .map(|partition_scan| (partition_scan.key, partition_scan.seed.end));
         let ends: BTreeMap<PartitionKey, _> = ends.collect();
         for GroupOffsets { key, offsets } in &mut groups.offsets {
             // Drop the offsets of topics that were not restored.

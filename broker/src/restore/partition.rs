@@ -14,14 +14,14 @@ use headwater_tier::{
 };
 use uuid::Uuid;
 
-use super::{Committed, OnProgress, PartitionReport, ProblemReport, Progress};
+use super::{CommittedHead, OnProgress, PartitionReport, ProblemReport, Progress};
 
 /// Number of objects per partition that are checked concurrently.
-const OBJECTS_AT_ONCE: usize = 8;
+const OBJECT_CONCURRENCY: usize = 8;
 
 /// Number of newest objects whose footers are searched for a producer snapshot. If there is none,
 /// their batches are read.
-const FOOTERS_LOOKED_AT: usize = 4;
+const FOOTERS_SEARCHED_MAX: usize = 4;
 
 /// Maximum problems listed per partition. All are counted.
 const PROBLEMS_MAX: usize = 100;
@@ -30,37 +30,37 @@ const PROBLEMS_MAX: usize = 100;
 const READ_BYTES: usize = 4 << 20;
 
 /// Progress of the bucket scan.
-pub(super) struct Counters {
-    now: Mutex<(usize, u64, u64)>,
+pub(super) struct ScanProgress {
+    counts: Mutex<(usize, u64, u64)>,
     total: usize,
-    say: OnProgress,
+    on_progress: OnProgress,
 }
 
-impl Counters {
-    pub(super) fn new(total: usize, say: OnProgress) -> Counters {
-        Counters {
-            now: Mutex::default(),
+impl ScanProgress {
+    pub(super) fn new(total: usize, on_progress: OnProgress) -> ScanProgress {
+        ScanProgress {
+            counts: Mutex::default(),
             total,
-            say,
+            on_progress,
         }
     }
 
     fn add(&self, partitions: usize, objects: u64, bytes: u64) {
-        let mut now = self.now.lock().unwrap_or_else(PoisonError::into_inner);
-        now.0 += partitions;
-        now.1 += objects;
-        now.2 += bytes;
-        (self.say)(Progress::Checked {
-            partitions: now.0,
+        let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
+        counts.0 += partitions;
+        counts.1 += objects;
+        counts.2 += bytes;
+        (self.on_progress)(Progress::Checked {
+            partitions: counts.0,
             partitions_total: self.total,
-            objects: now.1,
-            bytes: now.2,
+            objects: counts.1,
+            bytes: counts.2,
         });
     }
 }
 
 /// The result of scanning one partition.
-pub(super) struct Survey {
+pub(super) struct PartitionScan {
     pub(super) key: PartitionKey,
     /// The newest readable manifest, as the old cluster wrote it.
     pub(super) manifest: Option<Manifest>,
@@ -69,44 +69,42 @@ pub(super) struct Survey {
     /// The clusters that wrote the objects referenced by the manifest.
     pub(super) origins: BTreeSet<Uuid>,
     /// A missing or damaged manifest or page, which makes the set of live objects incomplete.
-    pub(super) unsound: Option<String>,
+    pub(super) unreadable: Option<String>,
     pub(super) report: PartitionReport,
 }
 
 /// Scans a partition in the tier. Without a `depth`, reads only manifests and pages. Fails only if
 /// a store request fails.
-pub(super) async fn survey(
+pub(super) async fn scan(
     old: &Tier,
     key: PartitionKey,
-    committed: Committed,
+    committed: CommittedHead,
     depth: Option<Depth>,
-    counters: &Counters,
-) -> Result<Survey, TierError> {
-    let Newest {
-        found,
-        skipped: passed_over,
-    } = bucket::newest_manifest(old.store(), old.cluster(), key).await?;
+    counters: &ScanProgress,
+) -> Result<PartitionScan, TierError> {
+    let Newest { found, skipped } =
+        bucket::newest_manifest(old.store(), old.cluster(), key).await?;
     let mut problems = Problems::default();
-    for (object, why) in passed_over {
-        problems.manifest(
+    for (object, reason) in skipped {
+        problems.add_manifest_problem(
             object,
             ProblemKind::Checksum,
-            &why,
+            &reason,
             Offset::ZERO..Offset::ZERO,
         );
     }
-    let known = committed.map(|head| (head.leader_epoch, head.number));
+    let committed_version = committed.map(|head| (head.leader_epoch, head.number));
     let newest = found
         .as_ref()
         .map(|manifest| (manifest.leader_epoch, manifest.number));
     if let Some(head) = committed
-        && newest < known
+        && newest < committed_version
     {
         // Nothing is known after the end of the older manifest, if there is one.
         let from = found.as_ref().map_or(head.start, |manifest| manifest.end);
         let object = keys::manifest(old.cluster(), key, head.number);
         let detail = "the partition's last known manifest is missing";
-        problems.manifest(
+        problems.add_manifest_problem(
             object,
             ProblemKind::Missing,
             detail,
@@ -122,16 +120,16 @@ pub(super) async fn survey(
             end: start,
             ..LogSeed::default()
         };
-        return Ok(Survey {
+        return Ok(PartitionScan {
             key,
             manifest: None,
             origins: BTreeSet::new(),
             report: problems.report(key, &seed, &[], false),
-            unsound: problems.unsound,
+            unreadable: problems.unreadable,
             seed,
         });
     };
-    let entries = entries(old, &manifest, &mut problems).await?;
+    let entries = read_entries(old, &manifest, &mut problems).await?;
     let mut seed = LogSeed {
         log_start: manifest.start,
         end: manifest.end,
@@ -143,23 +141,23 @@ pub(super) async fn survey(
         producers: None,
     };
     if let Some(depth) = depth {
-        let mut looks = stream::iter(&entries)
+        let mut checks = stream::iter(&entries)
             .map(|entry| async move { (entry, old.verify_entry(key, entry, depth).await) })
-            .buffered(OBJECTS_AT_ONCE);
-        while let Some((entry, problem)) = looks.next().await {
+            .buffered(OBJECT_CONCURRENCY);
+        while let Some((entry, problem)) = checks.next().await {
             counters.add(0, 1, entry.segment_bytes);
             if let Some(problem) = problem {
-                problems.object(problem);
+                problems.add_object_problem(problem);
             }
         }
-        seed.producers = producers(old, &manifest, &entries).await?;
+        seed.producers = rebuild_producers(old, &manifest, &entries).await?;
     }
     counters.add(1, 0, 0);
-    let is_newer = newest > known;
-    Ok(Survey {
+    let is_newer = newest > committed_version;
+    Ok(PartitionScan {
         key,
         report: problems.report(key, &seed, &entries, is_newer),
-        unsound: problems.unsound,
+        unreadable: problems.unreadable,
         origins: entries
             .iter()
             .map(|entry| entry.origin)
@@ -171,7 +169,7 @@ pub(super) async fn survey(
 }
 
 /// Returns all readable entries, oldest first.
-async fn entries(
+async fn read_entries(
     old: &Tier,
     manifest: &Manifest,
     problems: &mut Problems,
@@ -180,7 +178,7 @@ async fn entries(
     for page in &manifest.pages {
         match old.page(manifest.key, page).await {
             Ok(page) => entries.extend(page.iter().filter(|entry| entry.end > manifest.start)),
-            Err(error) if is_of_the_store(&error) => return Err(error),
+            Err(error) if is_store_failure(&error) => return Err(error),
             Err(error) => {
                 let Problem {
                     object,
@@ -188,7 +186,7 @@ async fn entries(
                     kind,
                     detail,
                 } = Problem::from_error(&error, page.start..page.end);
-                problems.manifest(object, kind, &detail, range);
+                problems.add_manifest_problem(object, kind, &detail, range);
             }
         }
     }
@@ -199,21 +197,21 @@ async fn entries(
 /// Rebuilds the producer state at the end from the newest snapshot in a footer and the batches
 /// after it. Unreadable batches are skipped, so their producers become unknown, as if they had
 /// expired.
-async fn producers(
+async fn rebuild_producers(
     old: &Tier,
     manifest: &Manifest,
     entries: &[Entry],
 ) -> Result<Option<Vec<u8>>, TierError> {
     let key = manifest.key;
     let (mut snapshot, mut from) = (None, manifest.end);
-    for entry in entries.iter().rev().take(FOOTERS_LOOKED_AT) {
+    for entry in entries.iter().rev().take(FOOTERS_SEARCHED_MAX) {
         match old.footer(key, entry).await {
             Ok(footer) if footer.producers.is_some() && footer.end_offset == entry.end => {
                 snapshot.clone_from(&footer.producers);
                 from = entry.end;
                 break;
             }
-            Err(error) if is_of_the_store(&error) => return Err(error),
+            Err(error) if is_store_failure(&error) => return Err(error),
             _ => from = entry.start.max(manifest.start),
         }
     }
@@ -229,7 +227,7 @@ async fn producers(
             }
             Ok(_) => break,
             Err(TierError::DataLoss { range, .. }) if range.end > from => from = range.end,
-            Err(error) if is_of_the_store(&error) => return Err(error),
+            Err(error) if is_store_failure(&error) => return Err(error),
             Err(_) => break,
         }
     }
@@ -241,7 +239,7 @@ async fn producers(
 }
 
 /// Returns whether the store request failed, so that the error says nothing about the object.
-fn is_of_the_store(error: &TierError) -> bool {
+fn is_store_failure(error: &TierError) -> bool {
     matches!(error, TierError::Store(error) if error.kind != StoreErrorKind::NotFound)
 }
 
@@ -249,19 +247,19 @@ fn is_of_the_store(error: &TierError) -> bool {
 struct Problems {
     listed: Vec<ProblemReport>,
     count: u64,
-    unsound: Option<String>,
+    unreadable: Option<String>,
 }
 
 impl Problems {
-    fn manifest(
+    fn add_manifest_problem(
         &mut self,
         object: String,
         kind: ProblemKind,
         detail: &str,
         range: std::ops::Range<Offset>,
     ) {
-        self.unsound.get_or_insert_with(|| object.clone());
-        self.object(Problem {
+        self.unreadable.get_or_insert_with(|| object.clone());
+        self.add_object_problem(Problem {
             object,
             range,
             kind,
@@ -269,7 +267,7 @@ impl Problems {
         });
     }
 
-    fn object(&mut self, problem: Problem) {
+    fn add_object_problem(&mut self, problem: Problem) {
         self.count += 1;
         if self.listed.len() < PROBLEMS_MAX {
             self.listed.push(problem.into());

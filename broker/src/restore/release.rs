@@ -7,7 +7,7 @@ use anyhow::{Context as _, bail};
 use headwater_tier::Tier;
 use uuid::Uuid;
 
-use super::{CACHE, RestoreOptions, open, quoted};
+use super::{CACHE, RestoreOptions, open, shell_quote};
 
 /// Identifies the hold to release.
 pub struct ReleaseOptions {
@@ -53,10 +53,13 @@ pub async fn release(options: ReleaseOptions) -> anyhow::Result<()> {
 
 /// Returns the command that releases a hold.
 pub(super) fn command(options: &RestoreOptions, cluster: Uuid, holder: &str) -> String {
-    let mut command = format!("headwater tier release --from {}", quoted(&options.from));
+    let mut command = format!(
+        "headwater tier release --from {}",
+        shell_quote(&options.from)
+    );
     if let Some(dir) = &options.credentials_dir {
         let dir = dir.display().to_string();
-        command.push_str(&format!(" --credentials-dir {}", quoted(&dir)));
+        command.push_str(&format!(" --credentials-dir {}", shell_quote(&dir)));
     }
     command.push_str(&format!(" --cluster {cluster} --holder {holder}"));
     command

@@ -6,9 +6,9 @@ use headwater_tier::{Problem, ProblemKind};
 use serde::Serialize;
 use uuid::Uuid;
 
-use super::Looked;
-use super::directory::Unfinished;
-use super::source::moment;
+use super::BucketScan;
+use super::directory::UnfinishedRestore;
+use super::source::format_timestamp;
 
 /// The result of a restore or a dry run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -35,7 +35,7 @@ pub struct RestoreReport {
     /// Topics in the snapshot that were not restored.
     pub vanished_topics: Vec<VanishedTopic>,
     /// Unreadable metadata snapshots and topic objects, for which an older version was used.
-    pub unread_objects: Vec<UnreadObject>,
+    pub unread_objects: Vec<UnreadableObject>,
     /// Number of consumer groups whose offsets were restored.
     pub groups: usize,
     /// Committed offsets that were past the restored end and were lowered to it.
@@ -127,7 +127,7 @@ pub struct LoweredOffset {
 
 /// A metadata object that could not be read.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct UnreadObject {
+pub struct UnreadableObject {
     pub object: String,
     /// The reason why it is unreadable.
     pub why: String,
@@ -152,22 +152,22 @@ impl From<Problem> for ProblemReport {
 
 impl RestoreReport {
     pub(super) fn new(
-        what: &Unfinished,
+        restore: &UnfinishedRestore,
         dry_run: bool,
         adopted: bool,
-        looked: &Looked,
+        scan: &BucketScan,
         holds: Vec<HoldReport>,
         start_command: String,
     ) -> RestoreReport {
-        let Looked {
+        let BucketScan {
             source,
-            surveys,
+            partition_scans,
             groups,
-        } = looked;
+        } = scan;
         let mut partitions: BTreeMap<Uuid, Vec<PartitionReport>> = BTreeMap::new();
-        for survey in surveys {
-            let of_topic = partitions.entry(survey.key.topic).or_default();
-            of_topic.push(survey.report.clone());
+        for partition_scan in partition_scans {
+            let topic_partitions = partitions.entry(partition_scan.key.topic).or_default();
+            topic_partitions.push(partition_scan.report.clone());
         }
         let topics = source.image.topics().map(|topic| TopicReport {
             topic: topic.name.to_string(),
@@ -175,18 +175,20 @@ impl RestoreReport {
             newer_than_snapshot: source.newer.contains_key(&topic.id),
             partitions: partitions.remove(&topic.id.0).unwrap_or_default(),
         });
-        let problems = surveys.iter().map(|survey| survey.report.problems_total);
+        let problems = partition_scans
+            .iter()
+            .map(|partition_scan| partition_scan.report.problems_total);
         RestoreReport {
             dry_run,
-            from: what.from.clone(),
-            cluster_id: what.cluster,
-            new_cluster_id: what.new_cluster,
+            from: restore.from.clone(),
+            cluster_id: restore.cluster,
+            new_cluster_id: restore.new_cluster,
             adopted,
             snapshot_revision: source.snapshot.map(|(revision, _)| revision),
-            snapshot_time: source.snapshot.and_then(|(_, ms)| ms).map(moment),
+            snapshot_time: source.snapshot.and_then(|(_, ms)| ms).map(format_timestamp),
             topics: topics.collect(),
             vanished_topics: source.vanished.clone(),
-            unread_objects: [&source.unread[..], &groups.unread].concat(),
+            unread_objects: [&source.unreadable[..], &groups.unreadable].concat(),
             groups: groups.offsets.len(),
             lowered_offsets: groups.lowered.clone(),
             problems_total: problems.sum(),

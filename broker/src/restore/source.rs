@@ -11,7 +11,7 @@ use headwater_tier::bucket::{self, Newest, Snapshot};
 use headwater_tier::{Store, Tier, keys};
 use uuid::Uuid;
 
-use super::{CACHE, Committed, UnreadObject, VanishedTopic};
+use super::{CACHE, CommittedHead, UnreadableObject, VanishedTopic};
 
 /// A cluster's metadata as stored in its bucket.
 pub(super) struct Source {
@@ -26,7 +26,7 @@ pub(super) struct Source {
     /// Topics in the snapshot that have since been deleted.
     pub(super) vanished: Vec<VanishedTopic>,
     /// Unreadable objects for which an older version was used.
-    pub(super) unread: Vec<UnreadObject>,
+    pub(super) unreadable: Vec<UnreadableObject>,
 }
 
 /// Selects the cluster to restore. `requested_cluster` is the user's choice. `resumed_cluster` is
@@ -34,8 +34,8 @@ pub(super) struct Source {
 pub(super) async fn choose(
     store: &Arc<dyn Store>,
     url: &str,
-    asked: Option<Uuid>,
-    own: Option<Uuid>,
+    requested_cluster: Option<Uuid>,
+    resumed_cluster: Option<Uuid>,
 ) -> anyhow::Result<Uuid> {
     let clusters = bucket::clusters(&**store).await;
     let clusters = clusters.with_context(|| format!("listing {url}"))?;
@@ -43,54 +43,60 @@ pub(super) async fn choose(
         !clusters.is_empty(),
         "there is no cluster in {url}: check --from, which is the old cluster's tier.url with its prefix"
     );
-    let mut found = Vec::new();
+    let mut clusters_in_bucket = Vec::new();
     for cluster in clusters {
-        if asked.is_none_or(|asked| asked == cluster) {
-            found.push(Found::of(store, cluster).await?);
+        if requested_cluster.is_none_or(|requested_cluster| requested_cluster == cluster) {
+            clusters_in_bucket.push(Candidate::read(store, cluster).await?);
         }
     }
-    if let Some(asked) = asked {
-        let Some(found) = found.first() else {
-            bail!("there is no cluster {asked} in {url}; omit --cluster to list the clusters");
+    if let Some(requested_cluster) = requested_cluster {
+        let Some(clusters_in_bucket) = clusters_in_bucket.first() else {
+            bail!(
+                "there is no cluster {requested_cluster} in {url}; omit --cluster to list the clusters"
+            );
         };
-        if let Some(by) = found
-            .fenced_by
-            .as_ref()
-            .filter(|by| Some(*by) != own.map(|own| own.to_string()).as_ref())
-        {
-            bail!("cluster {asked} was adopted by cluster {by}: restore that one");
+        if let Some(by) = clusters_in_bucket.fenced_by.as_ref().filter(|by| {
+            Some(*by)
+                != resumed_cluster
+                    .map(|resumed_cluster| resumed_cluster.to_string())
+                    .as_ref()
+        }) {
+            bail!("cluster {requested_cluster} was adopted by cluster {by}: restore that one");
         }
         ensure!(
-            found.is_restorable(),
-            "cluster {asked} has no metadata snapshot and no topic in {url}: there is nothing to restore"
+            clusters_in_bucket.is_restorable(),
+            "cluster {requested_cluster} has no metadata snapshot and no topic in {url}: there is nothing to restore"
         );
-        return Ok(asked);
+        return Ok(requested_cluster);
     }
-    let mut candidates = found
-        .iter()
-        .filter(|found| found.is_restorable() && found.fenced_by.is_none());
+    let mut candidates = clusters_in_bucket.iter().filter(|clusters_in_bucket| {
+        clusters_in_bucket.is_restorable() && clusters_in_bucket.fenced_by.is_none()
+    });
     match (candidates.next(), candidates.next()) {
         (Some(one), None) => Ok(one.cluster),
-        (None, _) => bail!("nothing in {url} can be restored:\n{}", list(&found)),
+        (None, _) => bail!(
+            "nothing in {url} can be restored:\n{}",
+            list(&clusters_in_bucket)
+        ),
         (Some(_), Some(_)) => bail!(
             "there are several clusters in {url}; choose one with --cluster:\n{}",
-            list(&found)
+            list(&clusters_in_bucket)
         ),
     }
 }
 
 /// A cluster in a bucket.
-struct Found {
+struct Candidate {
     cluster: Uuid,
     fenced_by: Option<String>,
     source: Option<Source>,
 }
 
-impl Found {
-    async fn of(store: &Arc<dyn Store>, cluster: Uuid) -> anyhow::Result<Found> {
+impl Candidate {
+    async fn read(store: &Arc<dyn Store>, cluster: Uuid) -> anyhow::Result<Candidate> {
         let tier = Tier::new(store.clone(), cluster, CACHE);
         let fenced_by = tier.fenced_by(cluster).await;
-        Ok(Found {
+        Ok(Candidate {
             cluster,
             fenced_by: fenced_by
                 .with_context(|| format!("checking for a fence on cluster {cluster}"))?,
@@ -104,13 +110,13 @@ impl Found {
 }
 
 /// Formats one line per cluster.
-fn list(found: &[Found]) -> String {
-    let line = |found: &Found| {
-        let Found {
+fn list(candidates: &[Candidate]) -> String {
+    let line = |candidates: &Candidate| {
+        let Candidate {
             cluster,
             fenced_by,
             source,
-        } = found;
+        } = candidates;
         let adopted = fenced_by
             .as_ref()
             .map_or_else(String::new, |by| format!(", adopted by {by}"));
@@ -122,18 +128,21 @@ fn list(found: &[Found]) -> String {
                     None => "no snapshot".to_owned(),
                     Some((revision, None)) => format!("newest snapshot at revision {revision}"),
                     Some((revision, Some(ms))) => {
-                        format!("newest snapshot {} at revision {revision}", moment(ms))
+                        format!(
+                            "newest snapshot {} at revision {revision}",
+                            format_timestamp(ms)
+                        )
                     }
                 };
                 format!("  {cluster}: {topics} topics, {snapshot}{adopted}")
             }
         }
     };
-    found.iter().map(line).collect::<Vec<_>>().join("\n")
+    candidates.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
 /// Formats a time in RFC 3339.
-pub(crate) fn moment(ms: i64) -> String {
+pub(crate) fn format_timestamp(ms: i64) -> String {
     let (seconds, nanos) = (ms.div_euclid(1_000), 0);
     prost_types::Timestamp { seconds, nanos }.to_string()
 }
@@ -149,27 +158,27 @@ impl Source {
 
     /// Returns `None` if there is neither a readable snapshot nor a readable topic object.
     async fn find(store: &dyn Store, cluster: Uuid) -> anyhow::Result<Option<Source>> {
-        let reading = || format!("reading the metadata of cluster {cluster}");
+        let context = || format!("reading the metadata of cluster {cluster}");
         let mut unread = Vec::new();
-        let mut note = |passed_over: Vec<(String, String)>| {
-            let object = |(object, why)| UnreadObject { object, why };
-            unread.extend(passed_over.into_iter().map(object));
+        let mut record_unreadable = |skipped: Vec<(String, String)>| {
+            let object = |(object, reason)| UnreadableObject {
+                object,
+                why: reason,
+            };
+            unread.extend(skipped.into_iter().map(object));
         };
-        let Newest {
-            found,
-            skipped: passed_over,
-        } = bucket::newest_snapshot(store, cluster)
+        let Newest { found, skipped } = bucket::newest_snapshot(store, cluster)
             .await
-            .with_context(reading)?;
-        note(passed_over);
-        let mut alone: Vec<(Uuid, Option<Image>)> = Vec::new();
-        for (topic, newest) in bucket::topics(store, cluster).await.with_context(reading)? {
-            note(newest.skipped);
+            .with_context(context)?;
+        record_unreadable(skipped);
+        let mut topic_images: Vec<(Uuid, Option<Image>)> = Vec::new();
+        for (topic, newest) in bucket::topics(store, cluster).await.with_context(context)? {
+            record_unreadable(newest.skipped);
             let image = newest
                 .found
                 .map(|snapshot| decode(&snapshot, cluster))
                 .transpose()?;
-            alone.push((topic, image));
+            topic_images.push((topic, image));
         }
         let (image, snapshot) = match found {
             Some(snapshot) => {
@@ -183,7 +192,7 @@ impl Source {
             None => {
                 // Without a snapshot, the newest topic object has the most recent cluster-wide
                 // state.
-                let images = alone.iter().filter_map(|(_, image)| image.as_ref());
+                let images = topic_images.iter().filter_map(|(_, image)| image.as_ref());
                 let Some(newest) = images.max_by_key(|image| image.revision()) else {
                     return Ok(None);
                 };
@@ -195,25 +204,25 @@ impl Source {
             snapshot,
             newer: BTreeMap::new(),
             vanished: Vec::new(),
-            unread,
+            unreadable: unread,
         };
-        source.take_newer(&alone);
+        source.merge_newer_topics(&topic_images);
         Ok(Some(source))
     }
 
     /// Merges in the topic objects that are newer than the snapshot.
-    fn take_newer(&mut self, alone: &[(Uuid, Option<Image>)]) {
+    fn merge_newer_topics(&mut self, topic_images: &[(Uuid, Option<Image>)]) {
         let revision = self.snapshot.map(|(revision, _)| revision);
         let mut newer: Vec<&Topic> = Vec::new();
-        for (id, image) in alone {
+        for (id, image) in topic_images {
             let topic = image
                 .as_ref()
                 .and_then(|image| image.topic_by_id(TopicId(*id)));
             // Skip topics at or below the snapshot's revision: the snapshot has them, or knows that
             // they were deleted.
-            newer.extend(
-                topic.filter(|topic| revision.is_none_or(|known| topic.revision.0 > known)),
-            );
+            newer.extend(topic.filter(|topic| {
+                revision.is_none_or(|snapshot_head| topic.revision.0 > snapshot_head)
+            }));
         }
         // If two topics had the same name, the later one wins.
         newer.sort_by_key(|topic| topic.revision);
@@ -224,18 +233,18 @@ impl Source {
             };
             let mut topic = topic.clone();
             for (index, partition) in topic.partitions.iter_mut().enumerate() {
-                let known = head_of(index);
+                let snapshot_head = head_of(index);
                 // The snapshot may have a newer head, because a head commit does not change the
                 // topic's revision.
-                if partition.tier.map(|head| head.number) < known.map(|head| head.number) {
-                    partition.tier = known;
+                if partition.tier.map(|head| head.number) < snapshot_head.map(|head| head.number) {
+                    partition.tier = snapshot_head;
                 }
             }
-            if let Some(namesake) = self.image.import_topic(&topic) {
-                self.newer.remove(&namesake);
+            if let Some(replaced_id) = self.image.import_topic(&topic) {
+                self.newer.remove(&replaced_id);
                 self.vanished.push(VanishedTopic {
                     topic: topic.name.to_string(),
-                    topic_id: namesake.0,
+                    topic_id: replaced_id.0,
                     why: "another topic of this name is newer",
                 });
             }
@@ -243,14 +252,14 @@ impl Source {
         }
         // A topic's object is written before any snapshot that contains the topic, and is the last
         // to be deleted. A missing object thus means a deleted topic.
-        let gone = self
+        let deleted = self
             .image
             .topics()
-            .filter(|topic| !alone.iter().any(|(id, _)| *id == topic.id.0));
-        let gone: Vec<_> = gone
+            .filter(|topic| !topic_images.iter().any(|(id, _)| *id == topic.id.0));
+        let deleted: Vec<_> = deleted
             .map(|topic| (topic.id, topic.name.to_string()))
             .collect();
-        for (id, name) in gone {
+        for (id, name) in deleted {
             self.image.remove_topic(id);
             self.vanished.push(VanishedTopic {
                 topic: name,
@@ -261,7 +270,7 @@ impl Source {
     }
 
     /// Returns every partition with its topic's name and its last known head.
-    pub(super) fn partitions(&self) -> Vec<(String, PartitionKey, Committed)> {
+    pub(super) fn partitions(&self) -> Vec<(String, PartitionKey, CommittedHead)> {
         let partitions = self.image.topics().flat_map(|topic| {
             topic.partitions.iter().zip(0..).map(|(partition, index)| {
                 let key = PartitionKey {
@@ -283,9 +292,9 @@ fn decode(snapshot: &Snapshot, cluster: Uuid) -> anyhow::Result<Image> {
             snapshot.revision
         )
     })?;
-    let of = image.cluster().map(|formed| formed.id);
+    let cluster_id = image.cluster().map(|formed| formed.id);
     ensure!(
-        of == Some(ClusterId(cluster)),
+        cluster_id == Some(ClusterId(cluster)),
         "the metadata stored for cluster {cluster} belongs to another cluster"
     );
     Ok(image)

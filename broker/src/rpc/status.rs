@@ -30,12 +30,16 @@ fn code(reason: Reason) -> Code {
     }
 }
 
-fn facts(error: &BrokerError) -> HashMap<String, String> {
-    if let BrokerError::Told { facts, .. } = error {
-        return facts.clone();
+fn error_metadata(error: &BrokerError) -> HashMap<String, String> {
+    if let BrokerError::Remote {
+        details: remote_details,
+        ..
+    } = error
+    {
+        return remote_details.clone();
     }
-    let facts = error.facts().into_iter();
-    facts
+    let remote_details = error.details().into_iter();
+    remote_details
         .map(|(name, value)| (name.to_owned(), value))
         .collect()
 }
@@ -44,7 +48,7 @@ fn facts(error: &BrokerError) -> HashMap<String, String> {
 pub(crate) fn status(error: &BrokerError) -> Status {
     let reason = error.reason();
     let mut details = ErrorDetails::new();
-    details.set_error_info(reason.name(), DOMAIN, facts(error));
+    details.set_error_info(reason.name(), DOMAIN, error_metadata(error));
     if let Some(field) = error.field() {
         details.add_bad_request_violation(field, error.message());
     }
@@ -55,13 +59,13 @@ pub(crate) fn status(error: &BrokerError) -> Status {
 }
 
 /// Builds a status that has a reason and no further details.
-pub(crate) fn refused(reason: Reason, message: impl Into<String>) -> Status {
+pub(crate) fn rejected(reason: Reason, message: impl Into<String>) -> Status {
     let details = ErrorDetails::with_error_info(reason.name(), DOMAIN, HashMap::new());
     Status::with_error_details(code(reason), message, details)
 }
 
 /// Adds a reason to the status of a request that could not be decoded.
-pub(crate) fn of_request(status: Status) -> Status {
+pub(crate) fn from_decode_error(status: Status) -> Status {
     let reason = match status.code() {
         Code::OutOfRange => Reason::RequestTooLarge,
         Code::Internal => Reason::InvalidRequest,
@@ -71,7 +75,7 @@ pub(crate) fn of_request(status: Status) -> Status {
         return status;
     }
     let (message, remedy) = (status.message(), reason.remedy());
-    refused(
+    rejected(
         reason,
         format!("{message}: {remedy}").trim_end_matches(": "),
     )
@@ -80,7 +84,7 @@ pub(crate) fn of_request(status: Status) -> Status {
 /// Converts the error of one entry.
 pub(crate) fn entry(error: &BrokerError) -> v1::Error {
     let reason = error.reason();
-    let mut metadata = facts(error);
+    let mut metadata = error_metadata(error);
     if let Some(field) = error.field() {
         metadata.insert("field".to_owned(), field.to_owned());
     }
@@ -109,11 +113,11 @@ mod tests {
     #[test]
     fn the_documentation_lists_every_reason() {
         let row = |reason: &Reason| {
-            let again = match reason.again() {
+            let retry = match reason.again() {
                 Retryability::No => "no",
                 Retryability::Soon => "yes",
                 Retryability::Later => "after freeing capacity",
-                Retryability::After(what) => what,
+                Retryability::After(condition) => condition,
             };
             let (name, means) = (reason.name(), reason.means());
             // Format the code as in the gRPC documentation.
@@ -123,7 +127,7 @@ mod tests {
                 c => c.to_ascii_uppercase().to_string(),
             });
             format!(
-                "| `{name}` | {} | {means} | {again} |\n",
+                "| `{name}` | {} | {means} | {retry} |\n",
                 words.collect::<String>()
             )
         };

@@ -14,12 +14,12 @@ use tonic::server::NamedService;
 use tonic::{Response, Status};
 
 /// A gRPC service that handles raw HTTP requests.
-pub(crate) trait Calls: Clone + Send + 'static {
+pub(crate) trait RawService: Clone + Send + 'static {
     /// The service's full name.
     const NAME: &'static str;
 
     /// Handles one call.
-    fn answer(
+    fn handle(
         self,
         request: http::Request<Body>,
     ) -> impl Future<Output = http::Response<Body>> + Send;
@@ -27,13 +27,13 @@ pub(crate) trait Calls: Clone + Send + 'static {
 
 /// Adapts a [`RawService`] to `tower`.
 #[derive(Clone)]
-pub(crate) struct Uncopied<C>(pub(crate) C);
+pub(crate) struct ZeroCopyService<C>(pub(crate) C);
 
-impl<C: Calls> NamedService for Uncopied<C> {
+impl<C: RawService> NamedService for ZeroCopyService<C> {
     const NAME: &'static str = C::NAME;
 }
 
-impl<C: Calls> tower::Service<http::Request<Body>> for Uncopied<C> {
+impl<C: RawService> tower::Service<http::Request<Body>> for ZeroCopyService<C> {
     type Response = http::Response<Body>;
     type Error = Infallible;
     type Future = BoxFuture<'static, Result<http::Response<Body>, Infallible>>;
@@ -43,12 +43,14 @@ impl<C: Calls> tower::Service<http::Request<Body>> for Uncopied<C> {
     }
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
-        self.0.clone().answer(request).map(Ok).boxed()
+        self.0.clone().handle(request).map(Ok).boxed()
     }
 }
 
 /// Builds the HTTP response of a call, without copying batches.
-pub(crate) fn answer<S, M>(response: Result<Response<S>, Status>) -> http::Response<Body>
+pub(crate) fn into_http_response<S, M>(
+    response: Result<Response<S>, Status>,
+) -> http::Response<Body>
 where
     S: Stream<Item = Result<M, Status>> + Send + Unpin + 'static,
     M: Message,
@@ -57,10 +59,10 @@ where
         Ok(response) => response.into_parts(),
         Err(status) => return status.into_http(),
     };
-    let mut answer = http::Response::new(Body::new(Sending::answer(messages)));
-    *answer.headers_mut() = metadata.into_headers();
+    let mut response = http::Response::new(Body::new(Sending::answer(messages)));
+    *response.headers_mut() = metadata.into_headers();
     let grpc = HeaderValue::from_static("application/grpc");
-    answer.headers_mut().insert(CONTENT_TYPE, grpc);
-    *answer.extensions_mut() = extensions;
-    answer
+    response.headers_mut().insert(CONTENT_TYPE, grpc);
+    *response.extensions_mut() = extensions;
+    response
 }

@@ -19,28 +19,28 @@ use rustix::process::{Resource, getrlimit, setrlimit};
 use uuid::Uuid;
 
 use super::directory::Directory;
-use super::form::{Metadata, Ways};
-use super::registration::Belonging;
+use super::form::{Metadata, Network};
+use super::registration::ClusterMembership;
 use super::{defaults, findings, form};
 use crate::clock::Clock;
 use crate::config::Settings;
 use crate::facade::BrokerIdentity;
 use crate::findings::{Finding, FindingReason, Findings};
 use crate::limits::{
-    JOURNAL_BLOCK_BYTES_MIN, JOURNAL_DISK_SHARE, JOURNAL_FILES_MAX, JOURNAL_FILES_MIN,
+    JOURNAL_BLOCK_BYTES_MIN, JOURNAL_DISK_DIVISOR, JOURNAL_FILES_MAX, JOURNAL_FILES_MIN,
 };
-use crate::metadata::{Decider, MetadataHandle, Reconciler};
+use crate::metadata::{InitialBackend, MetadataHandle, Reconciler};
 use crate::metrics::Metrics;
 use crate::partition::registry::Registry;
 use crate::partition::shard;
 use crate::partition::syncer::ShardEnv;
-use crate::peer::Images;
+use crate::peer::ImageSource;
 use crate::replication::{Fetches, InSyncProposals};
 use crate::session::Session;
 use crate::storage::Storage;
 
 /// The components of an opened data directory.
-pub(super) struct Data {
+pub(super) struct OpenData {
     pub(super) identity: Identity,
     pub(super) ids: BrokerIdentity,
     pub(super) clock: Clock,
@@ -53,8 +53,8 @@ pub(super) struct Data {
     pub(super) disk: Arc<dyn Disk>,
 }
 
-impl Data {
-    pub(super) fn images(&self) -> Images {
+impl OpenData {
+    pub(super) fn images(&self) -> ImageSource {
         let metadata = self.metadata.clone();
         Arc::new(move || metadata.image())
     }
@@ -68,7 +68,7 @@ pub(super) struct Replication {
 }
 
 /// Raises the file descriptor limit to the system's maximum, and returns it.
-fn descriptors() -> usize {
+fn raise_descriptor_limit() -> usize {
     let mut limit = getrlimit(Resource::Nofile);
     if limit.current != limit.maximum {
         limit.current = limit.maximum;
@@ -90,10 +90,10 @@ fn open_journal(
     marks: &MarkStore,
     guard: &mut DiskGuard,
     findings: &Findings,
-    (image, own): (&Image, BrokerId),
+    (image, own_id): (&Image, BrokerId),
 ) -> anyhow::Result<Arc<Journal>> {
     let shards = settings.storage.shards;
-    let share = disk.space()?.total_bytes / JOURNAL_DISK_SHARE / shards as u64;
+    let share = disk.space()?.total_bytes / JOURNAL_DISK_DIVISOR / shards as u64;
     let block_bytes = share.clamp(
         JOURNAL_BLOCK_BYTES_MIN,
         settings.storage.journal_block_bytes_max,
@@ -101,7 +101,8 @@ fn open_journal(
     let limits = JournalLimits {
         block_bytes,
         // Use only part of the limit: connections and readers need descriptors too.
-        files_max: (descriptors() / 4 / shards).clamp(JOURNAL_FILES_MIN, JOURNAL_FILES_MAX),
+        files_max: (raise_descriptor_limit() / 4 / shards)
+            .clamp(JOURNAL_FILES_MIN, JOURNAL_FILES_MAX),
     };
     let open = || Journal::open(disk.clone(), marks, shards, limits, rand::random());
     let (journal, report) = match open() {
@@ -129,7 +130,7 @@ fn open_journal(
                  offsets are reused",
                 frames + frames_lost
             ),
-        ).in_cluster(image, own, "frames of the journal cannot be read"));
+        ).in_cluster(image, own_id, "frames of the journal cannot be read"));
     }
     Ok(Arc::new(journal))
 }
@@ -139,11 +140,18 @@ pub(super) fn open(
     settings: &Arc<Settings>,
     metrics: &Metrics,
     directory: Directory,
-    belonging: Belonging,
-    ways: Ways,
+    cluster_membership: ClusterMembership,
+    network: Network,
     tier: Option<bool>,
-) -> anyhow::Result<Data> {
-    let opened = open_all(settings, metrics, directory, belonging, ways, tier);
+) -> anyhow::Result<OpenData> {
+    let opened = open_all(
+        settings,
+        metrics,
+        directory,
+        cluster_membership,
+        network,
+        tier,
+    );
     opened.map_err(|error| {
         let mut causes = error.chain().filter_map(|cause| cause.downcast_ref());
         match causes.any(is_full) {
@@ -161,10 +169,10 @@ fn open_all(
     settings: &Arc<Settings>,
     metrics: &Metrics,
     directory: Directory,
-    belonging: Belonging,
-    ways: Ways,
+    cluster_membership: ClusterMembership,
+    network: Network,
     tier: Option<bool>,
-) -> anyhow::Result<Data> {
+) -> anyhow::Result<OpenData> {
     let findings = Findings::default();
     let data_dir = settings.data_dir.display();
     let Directory {
@@ -176,16 +184,16 @@ fn open_all(
     let mut guard = DiskGuard::open(disk.clone(), guard_limits)?;
     guard.release_reserve_if_low()?;
     identity.check_journal()?;
-    let found = identity.startup_state().clone();
-    let clock = Clock::start(found.last_wall_ms);
-    let session = Session::endless();
+    let last_run = identity.startup_state().clone();
+    let clock = Clock::start(last_run.last_wall_ms);
+    let session = Session::never_expiring();
     let incarnation = IncarnationId(Uuid::new_v4());
-    let cluster_id = belonging.cluster;
+    let cluster_id = cluster_membership.cluster;
     let (mut metadata, registration) = form::open(
         settings,
         &mut identity,
-        belonging,
-        &ways,
+        cluster_membership,
+        &network,
         &disk,
         (&clock, &session, &findings),
         incarnation,
@@ -204,10 +212,15 @@ fn open_all(
         let level = TIER_LEVEL;
         metadata.propose(Command::RaiseFeatureLevel { level })?;
     }
-    defaults::set_if_alone(settings, &mut metadata)?;
+    defaults::set_if_single_broker(settings, &mut metadata)?;
     let image = metadata.image();
-    findings::add_findings(&findings, &found, &metadata.report(), &settings.node_name);
-    findings::add_loss_finding(&findings, &found, &image, settings);
+    findings::add_findings(
+        &findings,
+        &last_run,
+        &metadata.report(),
+        &settings.node_name,
+    );
+    findings::add_loss_finding(&findings, &last_run, &image, settings);
 
     let marks = Arc::new(MarkStore::open(disk.clone(), settings.storage.shards)?);
     if marks.is_missing() {
@@ -235,14 +248,14 @@ fn open_all(
     };
     let storage = Storage::new(log.clone(), guard, guard_limits);
     storage.check_space()?;
-    let fate = |topic| match TopicId(topic) {
+    let disposition = |topic| match TopicId(topic) {
         topic if image.topic_by_id(topic).is_some() => TopicDisposition::Keep,
         topic if image.deleted_topics().any(|(id, _)| id == topic) => TopicDisposition::Delete,
         _ => TopicDisposition::Unknown,
     };
-    let (mut trash, _) = Trash::open(log.clone(), fate)?;
+    let (mut trash, _) = Trash::open(log.clone(), disposition)?;
     let unconfirmed = image.deleted_topics();
-    let unconfirmed = unconfirmed.filter(|(_, tombstone)| tombstone.brokers.contains(&broker_id));
+    let unconfirmed = unconfirmed.filter(|(_, marker)| marker.brokers.contains(&broker_id));
     trash.await_confirmation(unconfirmed.map(|(id, _)| id.0));
     for name in quarantined(&*disk)? {
         let remedy =
@@ -270,7 +283,7 @@ fn open_all(
     }
     let registry = Arc::new(Registry::new(shards, marks.clone()));
     let mut reconciler = Reconciler {
-        own: broker_id,
+        own_id: broker_id,
         tier,
         defaults: settings.topics.effective(),
         background_sync_ms: settings.storage.background_sync_interval.as_millis() as u64,
@@ -283,8 +296,8 @@ fn open_all(
         removed: HashSet::new(),
     };
     let started = Instant::now();
-    reconciler.carry_out(image, found.clean);
-    reconciler.open_removed(found.clean)?;
+    reconciler.reconcile(image, last_run.clean);
+    reconciler.open_removed(last_run.clean)?;
     // Keep the marks unsettled for a partition that could not be opened: it must still learn that
     // its mark may be lost.
     if reconciler.unopened.is_empty() {
@@ -296,16 +309,16 @@ fn open_all(
     tracing::info!(
         partitions,
         elapsed_ms,
-        clean = found.clean,
+        clean = last_run.clean,
         "the log is open"
     );
-    let (metadata, undone) = match metadata {
-        Metadata::Quorum(metadata, undone, _) => (metadata, undone),
-        Metadata::Alone(alone) => {
-            let membership = ways.membership(&registration, &disk);
-            let decider = Decider::Alone(alone);
+    let (metadata, starter) = match metadata {
+        Metadata::Quorum(metadata, starter, _) => (metadata, starter),
+        Metadata::Local(local_backend) => {
+            let membership = network.membership(&registration, &disk);
+            let initial = InitialBackend::Local(local_backend);
             MetadataHandle::start(
-                decider,
+                initial,
                 membership,
                 broker_id,
                 clock.clone(),
@@ -313,13 +326,13 @@ fn open_all(
             )?
         }
     };
-    undone.begin(reconciler, storage.clone())?;
-    ways.metadata.send_replace(Some(metadata.clone()));
+    starter.start(reconciler, storage.clone())?;
+    network.metadata.send_replace(Some(metadata.clone()));
     let ids = BrokerIdentity {
         cluster_id,
         broker_id,
     };
-    Ok(Data {
+    Ok(OpenData {
         identity,
         ids,
         clock,

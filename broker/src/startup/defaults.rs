@@ -18,14 +18,17 @@ use crate::peer::Peers;
 
 /// Sets the defaults of a single broker, before retention first runs. Below feature level 3 the
 /// metadata stores none.
-pub(super) fn set_if_alone(settings: &Settings, metadata: &mut Metadata) -> anyhow::Result<()> {
+pub(super) fn set_if_single_broker(
+    settings: &Settings,
+    metadata: &mut Metadata,
+) -> anyhow::Result<()> {
     let image = metadata.image();
     if image.feature_level() < GROUPS_LEVEL || image.brokers().count() > 1 {
         return Ok(());
     }
     match metadata.propose(Command::SetTopicDefaults(settings.topics.for_cluster())) {
         // `topics.retention_bytes: 0` is valid in the broker's settings, but not in a topic.
-        Err(error) if is_refusal(&error) => {
+        Err(error) if is_rejection(&error) => {
             tracing::warn!(%error, "this broker's topic defaults apply only to itself");
             Ok(())
         }
@@ -33,7 +36,7 @@ pub(super) fn set_if_alone(settings: &Settings, metadata: &mut Metadata) -> anyh
     }
 }
 
-fn is_refusal(error: &anyhow::Error) -> bool {
+fn is_rejection(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(MetadataError::Rejected(_)))
         || matches!(error.downcast_ref(), Some(BrokerError::Metadata(_)))
 }
@@ -54,7 +57,7 @@ pub(super) async fn set_if_unanimous(
         .brokers()
         .filter(|other| !(other.fenced && other.admin_state == AdminState::Leaving))
         .map(|other| other.id)
-        .filter(|id| *id != metadata.own())
+        .filter(|id| *id != metadata.own_id())
         .collect();
     if image.brokers().count() == 1 {
         return;
@@ -85,11 +88,11 @@ async fn is_unanimous(
     metadata: &MetadataHandle,
     peers: &Peers,
     others: &[BrokerId],
-    own: &TopicDefaults,
+    local: &TopicDefaults,
 ) -> Option<bool> {
     for &other in others {
         if metadata.image().is_retired(other)
-            || configured(cluster, metadata, peers, other).await? != *own
+            || fetch_peer_defaults(cluster, metadata, peers, other).await? != *local
         {
             return Some(false);
         }
@@ -97,13 +100,13 @@ async fn is_unanimous(
     Some(true)
 }
 
-async fn configured(
+async fn fetch_peer_defaults(
     cluster: ClusterId,
     metadata: &MetadataHandle,
     peers: &Peers,
     other: BrokerId,
 ) -> Option<TopicDefaults> {
-    let mut client = PeerServiceClient::new(peers.to(&metadata.image(), other)?);
+    let mut client = PeerServiceClient::new(peers.quorum_channel(&metadata.image(), other)?);
     let call = client.get_topic_defaults(v1::GetTopicDefaultsRequest {
         cluster_id: cluster.to_string(),
         broker_id: other.0 as i32,

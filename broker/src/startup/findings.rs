@@ -7,11 +7,11 @@ use crate::findings::{Finding, FindingReason, Findings};
 
 pub(super) fn add_findings(
     findings: &Findings,
-    found: &StartupState,
+    last_run: &StartupState,
     report: &MetadataReport,
     node_name: &str,
 ) {
-    if let Some(reason) = &found.poisoned {
+    if let Some(reason) = &last_run.poisoned {
         findings.add(Finding::new(
             FindingReason::WasPoisoned,
             node_name,
@@ -23,7 +23,7 @@ pub(super) fn add_findings(
     }
     if report.truncated_nonzero_bytes > 0 || report.mark_slot_lost {
         let MetadataReport {
-            truncated_bytes: cut_bytes,
+            truncated_bytes: truncated,
             mark_slot_lost,
             ..
         } = report;
@@ -31,7 +31,7 @@ pub(super) fn add_findings(
             FindingReason::MetadataRecovered,
             node_name,
             format!(
-                "{cut_bytes} bytes of unacknowledged metadata were truncated; sync mark slot \
+                "{truncated} bytes of unacknowledged metadata were truncated; sync mark slot \
                  lost: {mark_slot_lost}"
             ),
         ));
@@ -42,11 +42,11 @@ pub(super) fn add_findings(
 /// records that no other broker has. That is its trade-off, but the loss is never silent.
 pub(super) fn add_loss_finding(
     findings: &Findings,
-    found: &StartupState,
+    last_run: &StartupState,
     image: &Image,
     settings: &Settings,
 ) {
-    if found.clean || found.created || !found.rebooted {
+    if last_run.clean || last_run.created || !last_run.rebooted {
         return;
     }
     let defaults = settings.topics.effective();

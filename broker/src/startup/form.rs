@@ -13,19 +13,19 @@ use headwater_log::Disk;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
-use super::join::find_others;
-use super::registration::{Belonging, Retired, registration};
+use super::join::discover_peers;
+use super::registration::{ClusterMembership, Retired, registration};
 use crate::clock::{Clock, wall_ms};
 use crate::config::Settings;
 use crate::error::BrokerError;
 use crate::findings::{Finding, FindingReason, Findings};
-use crate::metadata::{Decider, Membership, MetadataHandle, Undone};
+use crate::metadata::{InitialBackend, Membership, MetadataHandle, ReconcilerStarter};
 use crate::net::{INTERNAL_LISTENER, Listeners};
 use crate::peer::{Peers, quorum_transport};
 use crate::session::Session;
 
 /// This broker's addresses and its connections to other brokers.
-pub(super) struct Ways {
+pub(super) struct Network {
     /// This broker's addresses.
     pub(super) listeners: Listeners,
     /// Connections to other brokers; `None` without an internal listener.
@@ -34,7 +34,7 @@ pub(super) struct Ways {
     pub(super) metadata: watch::Sender<Option<MetadataHandle>>,
 }
 
-impl Ways {
+impl Network {
     /// Returns what a broker needs to be part of a quorum, or `None` without an internal listener.
     pub(super) fn membership(
         &self,
@@ -55,16 +55,16 @@ impl Ways {
 /// The metadata while the data directory is being opened.
 pub(super) enum Metadata {
     /// The local backend of a single broker.
-    Alone(LocalBackend),
+    Local(LocalBackend),
     /// An already running quorum member. The last field is set if the other brokers report that
     /// this one is retired.
-    Quorum(MetadataHandle, Undone, Arc<OnceLock<Retired>>),
+    Quorum(MetadataHandle, ReconcilerStarter, Arc<OnceLock<Retired>>),
 }
 
 impl Metadata {
     pub(super) fn image(&self) -> Arc<Image> {
         match self {
-            Metadata::Alone(alone) => alone.image().clone(),
+            Metadata::Local(local_backend) => local_backend.image().clone(),
             Metadata::Quorum(metadata, ..) => metadata.image(),
         }
     }
@@ -72,7 +72,7 @@ impl Metadata {
     /// Returns the report from opening the metadata.
     pub(super) fn report(&self) -> MetadataReport {
         match self {
-            Metadata::Alone(alone) => *alone.report(),
+            Metadata::Local(local_backend) => *local_backend.report(),
             Metadata::Quorum(..) => MetadataReport::default(),
         }
     }
@@ -84,12 +84,12 @@ impl Metadata {
         command: C,
     ) -> anyhow::Result<C::Response> {
         let (metadata, retired) = match self {
-            Metadata::Alone(alone) => return Ok(alone.propose(command)?),
+            Metadata::Local(local_backend) => return Ok(local_backend.propose(command)?),
             Metadata::Quorum(metadata, _, retired) => (metadata, retired),
         };
         loop {
             match Handle::current().block_on(metadata.propose(command.clone())) {
-                Err(error @ (BrokerError::NoQuorum | BrokerError::CommandUnknown)) => {
+                Err(error @ (BrokerError::NoQuorum | BrokerError::CommandOutcomeUnknown)) => {
                     if let Some(retired) = retired.get() {
                         return Err(retired.clone().into());
                     }
@@ -97,8 +97,8 @@ impl Metadata {
                 }
                 // A removed voter campaigns after a restart, so the leader finds it and responds to
                 // its registration.
-                Err(BrokerError::Metadata(refused @ Rejected::BrokerRetired { .. })) => {
-                    return Err(Retired(refused.to_string()).into());
+                Err(BrokerError::Metadata(rejected @ Rejected::BrokerRetired { .. })) => {
+                    return Err(Retired(rejected.to_string()).into());
                 }
                 decided => return Ok(decided?),
             }
@@ -111,8 +111,8 @@ impl Metadata {
 pub(super) fn open(
     settings: &Arc<Settings>,
     identity: &mut Identity,
-    belonging: Belonging,
-    ways: &Ways,
+    cluster_membership: ClusterMembership,
+    network: &Network,
     disk: &Arc<dyn Disk>,
     (clock, session, findings): (&Clock, &Session, &Findings),
     incarnation: IncarnationId,
@@ -120,18 +120,24 @@ pub(super) fn open(
     let format = Format::detect(&**disk);
     // The log's header may be the damaged part.
     let was_member = format.is_none() && identity.broker().is_some() && Quorum::has_files(&**disk)?;
-    let is_member = belonging.joined.is_some() || was_member || format == Some(Format::Quorum);
-    let own = belonging.joined.or(identity.broker());
-    let Some(own) = own.filter(|_| is_member) else {
-        let mut alone = LocalBackend::open(disk.clone())?;
-        join(settings, identity, &mut alone, belonging.cluster)?;
+    let is_member =
+        cluster_membership.joined.is_some() || was_member || format == Some(Format::Quorum);
+    let own_id = cluster_membership.joined.or(identity.broker());
+    let Some(own_id) = own_id.filter(|_| is_member) else {
+        let mut local_backend = LocalBackend::open(disk.clone())?;
+        join(
+            settings,
+            identity,
+            &mut local_backend,
+            cluster_membership.cluster,
+        )?;
         identity.begin_incarnation(incarnation, wall_ms())?;
-        let registration = registration(settings, identity, &ways.listeners);
-        return Ok((Metadata::Alone(alone), registration));
+        let registration = registration(settings, identity, &network.listeners);
+        return Ok((Metadata::Local(local_backend), registration));
     };
     let (quorum, damage) = match format.is_some() || was_member {
-        true => Quorum::open_or_rejoin(disk.clone(), own, incarnation)?,
-        false => (Quorum::join(disk.clone(), own)?, Vec::new()),
+        true => Quorum::open_or_rejoin(disk.clone(), own_id, incarnation)?,
+        false => (Quorum::join(disk.clone(), own_id)?, Vec::new()),
     };
     for damage in damage {
         let message = format!(
@@ -140,35 +146,35 @@ pub(super) fn open(
         let name = &settings.node_name;
         findings.add(Finding::new(FindingReason::MetadataDamaged, name, message));
     }
-    if belonging.joined.is_some() {
-        identity.record_broker_id(own)?;
+    if cluster_membership.joined.is_some() {
+        identity.record_broker_id(own_id)?;
     }
     if let Some(broker) = quorum.image().retired(identity.storage()) {
         return Err(Retired(Rejected::BrokerRetired { broker }.to_string()).into());
     }
     identity.begin_incarnation(incarnation, wall_ms())?;
-    let registration = registration(settings, identity, &ways.listeners);
-    let membership = ways.membership(&registration, disk);
-    let (membership, peers) = membership.zip(ways.peers.clone()).context(
+    let registration = registration(settings, identity, &network.listeners);
+    let membership = network.membership(&registration, disk);
+    let (membership, peers) = membership.zip(network.peers.clone()).context(
         "the data directory belongs to a cluster of several brokers: set internal.secret_file",
     )?;
-    let (metadata, undone) = MetadataHandle::start(
-        Decider::Quorum(Box::new(quorum)),
+    let (metadata, starter) = MetadataHandle::start(
+        InitialBackend::Quorum(Box::new(quorum)),
         Some(membership),
-        own,
+        own_id,
         clock.clone(),
         session.clone(),
     )?;
-    ways.metadata.send_replace(Some(metadata.clone()));
+    network.metadata.send_replace(Some(metadata.clone()));
     let retired = Arc::default();
-    tokio::spawn(find_others(
+    tokio::spawn(discover_peers(
         settings.clone(),
         peers,
         metadata.clone(),
         registration.clone(),
         Arc::clone(&retired),
     ));
-    Ok((Metadata::Quorum(metadata, undone, retired), registration))
+    Ok((Metadata::Quorum(metadata, starter, retired), registration))
 }
 
 /// Makes the identity and the metadata name the same cluster. Both steps are durable and

@@ -15,7 +15,7 @@ use tonic_types::StatusExt as _;
 use uuid::Uuid;
 
 use super::directory::Directory;
-use super::registration::{Belonging, Retired, registration};
+use super::registration::{ClusterMembership, Retired, registration};
 use crate::clock::wall_ms;
 use crate::config::Settings;
 use crate::limits::{JOIN_RETRY, JOIN_TIMEOUT};
@@ -30,7 +30,7 @@ pub(super) async fn join(
     peers: &Peers,
     members: &[String],
     directory: Directory,
-) -> anyhow::Result<(Directory, Belonging)> {
+) -> anyhow::Result<(Directory, ClusterMembership)> {
     let incarnation = IncarnationId(Uuid::new_v4());
     let directory = directory
         .change(move |identity| identity.begin_incarnation(incarnation, wall_ms()))
@@ -38,7 +38,7 @@ pub(super) async fn join(
     let registration = registration(settings, &directory.identity, listeners);
     let command = EncodedCommand::encode(&registration.into(), &Image::default())?;
     let response = loop {
-        if let Some(response) = ask(members, peers, &command).await? {
+        if let Some(response) = request_join(members, peers, &command).await? {
             break response;
         }
         tokio::time::sleep(JOIN_RETRY).await;
@@ -47,19 +47,19 @@ pub(super) async fn join(
     let (cluster, broker) = (ClusterId(cluster), BrokerId(response.broker_id as u32));
     tracing::info!(%cluster, %broker, "this broker is a member of the cluster");
     let joined = Some(broker);
-    Ok((directory, Belonging { cluster, joined }))
+    Ok((directory, ClusterMembership { cluster, joined }))
 }
 
 /// Rediscovers the other brokers, and announces this one, until the quorum's leader is known. While
 /// the cluster was down, all addresses may have changed from those in the metadata.
-pub(super) async fn find_others(
+pub(super) async fn discover_peers(
     settings: Arc<Settings>,
     peers: Arc<Peers>,
     metadata: MetadataHandle,
     registration: RegisterBroker,
     retired: Arc<OnceLock<Retired>>,
 ) {
-    let own = registration.addresses.get(INTERNAL_LISTENER).cloned();
+    let own_address = registration.addresses.get(INTERNAL_LISTENER).cloned();
     let Ok(command) = EncodedCommand::encode(&registration.into(), &metadata.image()) else {
         return;
     };
@@ -71,7 +71,7 @@ pub(super) async fn find_others(
             if let Some((cluster, Some(id))) = identity
                 && peers.cluster() == Some(cluster)
             {
-                peers.learn(&metadata.image(), id, address);
+                peers.record_address(&metadata.image(), id, address);
             }
         }
         tokio::time::sleep(JOIN_RETRY).await;
@@ -82,14 +82,14 @@ pub(super) async fn find_others(
             let others = addresses
                 .iter()
                 .copied()
-                .filter(|it| Some(*it) != own.as_ref());
-            if let Err(error) = ask(others.collect::<Vec<_>>(), &peers, &command).await {
+                .filter(|it| Some(*it) != own_address.as_ref());
+            if let Err(error) = request_join(others.collect::<Vec<_>>(), &peers, &command).await {
                 tracing::warn!(
                     error = format!("{error:#}"),
                     "this broker cannot rejoin the cluster"
                 );
-                if let Ok(why) = error.downcast::<Retired>() {
-                    drop(retired.set(why));
+                if let Ok(reason) = error.downcast::<Retired>() {
+                    drop(retired.set(reason));
                     return;
                 }
             }
@@ -98,24 +98,24 @@ pub(super) async fn find_others(
 }
 
 /// Sends the join request to each address in turn. Returns `None` if no broker can handle it yet.
-async fn ask(
+async fn request_join(
     addresses: impl IntoIterator<Item = &String>,
     peers: &Peers,
     command: &EncodedCommand,
 ) -> anyhow::Result<Option<v1::JoinResponse>> {
     for address in addresses {
-        let channel = peers.at(address);
+        let channel = peers.channel_to_address(address);
         let channel = channel.with_context(|| format!("join: {address} is not an address"))?;
         let request = v1::JoinRequest {
             command: command.clone().into(),
         };
         let mut service = QuorumServiceClient::new(channel);
-        let asked = tokio::time::timeout(JOIN_TIMEOUT, service.join(request)).await;
-        match asked
+        let result = tokio::time::timeout(JOIN_TIMEOUT, service.join(request)).await;
+        match result
             .unwrap_or_else(|_| Err(Status::deadline_exceeded("the broker does not respond")))
         {
             Ok(response) => return Ok(Some(response.into_inner())),
-            Err(status) if may_answer_later(&status) => {
+            Err(status) if is_retryable(&status) => {
                 tracing::info!(
                     address,
                     reason = status.message(),
@@ -144,7 +144,7 @@ fn reason_of(status: &Status) -> String {
     info.map(|info| info.reason).unwrap_or_default()
 }
 
-fn may_answer_later(status: &Status) -> bool {
+fn is_retryable(status: &Status) -> bool {
     matches!(
         status.code(),
         Code::Unavailable | Code::Unknown | Code::DeadlineExceeded

@@ -50,7 +50,7 @@ pub(super) fn listen_for_kafka(
 /// Returns the advertised addresses, by listener name.
 pub(super) fn listeners(settings: &Settings, bound: &Addresses) -> Listeners {
     let listen = &settings.listen;
-    let at = |bound: SocketAddr| match &listen.advertised {
+    let advertise = |bound: SocketAddr| match &listen.advertised {
         Some(address) => {
             let host = address.rsplit_once(':').map_or("", |(host, _)| host);
             format!("{host}:{}", bound.port())
@@ -59,11 +59,14 @@ pub(super) fn listeners(settings: &Settings, bound: &Addresses) -> Listeners {
         None => bound.to_string(),
     };
     let client = listen.advertised.clone();
-    let kafka = bound.kafka.map(at);
+    let kafka = bound.kafka.map(advertise);
     let listeners = [
-        (CLIENT_LISTENER, client.or_else(|| Some(at(bound.client)))),
+        (
+            CLIENT_LISTENER,
+            client.or_else(|| Some(advertise(bound.client))),
+        ),
         (KAFKA_LISTENER, listen.kafka_advertised.clone().or(kafka)),
-        (INTERNAL_LISTENER, bound.internal.map(at)),
+        (INTERNAL_LISTENER, bound.internal.map(advertise)),
     ];
     let known = listeners.into_iter();
     known

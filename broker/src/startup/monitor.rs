@@ -44,32 +44,32 @@ pub(super) async fn run(parts: MonitorParts) {
         peers,
     } = parts;
     let registered = metadata.image();
-    let Some(own) = registered.broker(metadata.own()) else {
+    let Some(own_peer) = registered.broker(metadata.own_id()) else {
         return std::future::pending().await;
     };
-    let own = own.peer();
+    let own_peer = own_peer.peer();
     drop(registered);
-    let mut monitor = Monitor::new(own, reclaim_leadership);
+    let mut monitor = Monitor::new(own_peer, reclaim_leadership);
     let mut disk_probe: Option<(Instant, JoinHandle<()>)> = None;
     loop {
         sleep(MONITOR_INTERVAL).await;
         let image = metadata.image();
         if image
             .brokers()
-            .all(|it| it.id == own.broker && it.impairment.is_none())
+            .all(|it| it.id == own_peer.broker && it.impairment.is_none())
         {
             continue;
         }
         let probes = monitor.probe_targets(&image).into_iter().map(|target| {
-            let channel = peers.connect_anew(&image, target);
-            let sent = probe::send(channel, cluster, own);
+            let channel = peers.connect_dedicated(&image, target);
+            let sent = probe::send(channel, cluster, own_peer);
             async move { (target, sent.await) }
         });
-        let mut seen = Observation {
+        let mut observation = Observation {
             probes: join_all(probes).await,
             ..Observation::default()
         };
-        let is_storage_slow = survey(&registry, &mut seen).await;
+        let is_storage_slow = collect_shard_health(&registry, &mut observation).await;
         disk_probe.take_if(|(_, task)| task.is_finished());
         if disk_probe.is_none() && (is_storage_slow || monitor.wants_probes()) {
             let storage = storage.clone();
@@ -77,31 +77,31 @@ pub(super) async fn run(parts: MonitorParts) {
             disk_probe = Some((Instant::now(), task));
         }
         let started = disk_probe.as_ref().map(|(started, _)| started);
-        seen.disk_probe_ms = started.map_or(0, |at| at.elapsed().as_millis() as u64);
-        seen.now_ms = clock.now().monotonic_ms;
-        seen.session_expired = session.is_over(seen.now_ms);
-        seen.disk_full = storage.is_full();
-        if let Some(command) = monitor.step(&metadata.image(), &seen) {
+        observation.disk_probe_ms = started.map_or(0, |at| at.elapsed().as_millis() as u64);
+        observation.now_ms = clock.now().monotonic_ms;
+        observation.session_expired = session.is_expired(observation.now_ms);
+        observation.disk_full = storage.is_full();
+        if let Some(command) = monitor.step(&metadata.image(), &observation) {
             propose(&metadata, command).await;
         }
     }
 }
 
 /// Collects the followers' lag. Returns whether a shard is slow to respond or to sync.
-async fn survey(registry: &Registry, seen: &mut Observation) -> bool {
+async fn collect_shard_health(registry: &Registry, observation: &mut Observation) -> bool {
     let deadline = Instant::now() + MONITOR_INTERVAL;
     let mut responses = Vec::new();
     for shard in registry.shards() {
         let (reply, response) = oneshot::channel();
-        shard.send(Message::Survey(reply));
+        shard.send(Message::Health(reply));
         responses.push(response);
     }
     let mut is_slow = false;
     for response in responses {
         match timeout_at(deadline, response).await {
-            Ok(Ok(survey)) => {
-                seen.followers.merge(survey.followers);
-                is_slow |= survey.syncing_for >= PROBE_TIMEOUT;
+            Ok(Ok(health)) => {
+                observation.followers.merge(health.followers);
+                is_slow |= health.syncing_for >= PROBE_TIMEOUT;
             }
             Ok(Err(_)) | Err(_) => is_slow = true,
         }

@@ -8,7 +8,7 @@ use crate::net::Listeners;
 
 /// The cluster that a data directory belongs to.
 #[derive(Clone, Copy)]
-pub(super) struct Belonging {
+pub(super) struct ClusterMembership {
     pub(super) cluster: ClusterId,
     /// The broker's id, if it has just joined an existing cluster.
     pub(super) joined: Option<BrokerId>,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::data::Data;
+use super::data::OpenData;
 use super::monitor::{self, MonitorParts};
 use crate::config::Settings;
 use crate::memory::FollowerMemory;
@@ -13,7 +13,7 @@ use crate::peer::{Peers, Traffic};
 /// Goes on until `stopped`.
 pub(super) fn run<F: Future<Output = ()>>(
     settings: &Settings,
-    data: &Data,
+    data: &OpenData,
     peers: Arc<Peers>,
     memory: FollowerMemory,
     stopped: F,
@@ -30,7 +30,7 @@ pub(super) fn run<F: Future<Output = ()>>(
     });
     let followers = Followers {
         cluster: data.ids.cluster_id,
-        own: data.ids.broker_id,
+        own_id: data.ids.broker_id,
         image: data.images(),
         fetches: data.replication.fetches.clone(),
         registry: data.registry.clone(),

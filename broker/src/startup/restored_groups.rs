@@ -8,7 +8,7 @@ use headwater_core::group::{GroupOffsets, Request, Response};
 
 use crate::auth::Principal;
 use crate::facade::Broker;
-use crate::group::{Groups, RESTORED};
+use crate::group::{Groups, RESTORED_OFFSETS_FILE};
 
 /// Commits the offsets left by a restore, before any client connects.
 pub(super) async fn take_restored(
@@ -16,12 +16,12 @@ pub(super) async fn take_restored(
     coordinators: &Groups,
     data_dir: &Path,
 ) -> anyhow::Result<()> {
-    let path = data_dir.join(RESTORED);
+    let path = data_dir.join(RESTORED_OFFSETS_FILE);
     let Some(bytes) = read(&path)? else {
         return Ok(());
     };
-    let shown = path.display();
-    let groups = GroupOffsets::decode(&bytes).with_context(|| format!("reading {shown}"))?;
+    let display_path = path.display();
+    let groups = GroupOffsets::decode(&bytes).with_context(|| format!("reading {display_path}"))?;
     let count = groups.len();
     coordinators.set_restoring(true);
     for GroupOffsets { key, offsets } in groups {
@@ -31,7 +31,7 @@ pub(super) async fn take_restored(
         };
         loop {
             let committed = broker
-                .ask_group(&Principal::operator(), &key, commit.clone())
+                .group_request(&Principal::operator(), &key, commit.clone())
                 .await;
             match committed {
                 Ok(Response::Partitions(_)) => break,
@@ -47,7 +47,7 @@ pub(super) async fn take_restored(
     }
     coordinators.set_restoring(false);
     tracing::info!(groups = count, "restored the group offsets");
-    std::fs::remove_file(&path).with_context(|| format!("removing {shown}"))
+    std::fs::remove_file(&path).with_context(|| format!("removing {display_path}"))
 }
 
 fn read(path: &Path) -> anyhow::Result<Option<Vec<u8>>> {

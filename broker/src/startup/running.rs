@@ -16,12 +16,12 @@ use crate::admin_http::Readiness;
 use crate::clock::Clock;
 use crate::config::Settings;
 use crate::facade::Broker;
-use crate::limits::{HAND_OVER_TIMEOUT, RELEASE_WAIT, RESIGN_TIMEOUT};
+use crate::lifecycle::{BrokerStatus, Phase};
+use crate::limits::{LEADERSHIP_TRANSFER_TIMEOUT, RELEASE_WAIT, RESIGN_TIMEOUT};
 use crate::metadata::MetadataHandle;
 use crate::metrics::Metrics;
 use crate::partition::message::Message;
 use crate::partition::registry::Registry;
-use crate::standing::{Standing, Station};
 use crate::storage::Storage;
 
 /// The bound addresses of a broker's listeners.
@@ -36,11 +36,11 @@ pub(super) struct Addresses {
 pub(super) struct Process {
     pub(super) addresses: Addresses,
     pub(super) readiness: watch::Sender<Readiness>,
-    pub(super) standing: watch::Sender<Standing>,
+    pub(super) status: watch::Sender<BrokerStatus>,
     pub(super) draining: watch::Sender<bool>,
     pub(super) stopped: watch::Sender<bool>,
     /// Becomes `true` when the broker stops serving clients.
-    pub(super) unserved: watch::Sender<bool>,
+    pub(super) stopped_serving: watch::Sender<bool>,
     pub(super) tasks: Vec<JoinHandle<()>>,
     /// The client listeners, each of which exits once its connections have closed.
     pub(super) servers: Vec<JoinHandle<()>>,
@@ -55,10 +55,10 @@ impl Process {
         Process {
             addresses,
             readiness: watch::Sender::new(opening),
-            standing: watch::Sender::new(Standing::default()),
+            status: watch::Sender::new(BrokerStatus::default()),
             draining: watch::Sender::new(false),
             stopped: watch::Sender::new(false),
-            unserved: watch::Sender::new(false),
+            stopped_serving: watch::Sender::new(false),
             tasks: Vec::new(),
             servers: Vec::new(),
             internal: None,
@@ -67,12 +67,12 @@ impl Process {
 
     /// Completes when the broker is told to stop.
     pub(super) fn stopping(&self) -> impl Future<Output = ()> + Send + use<> {
-        is_true(&self.stopped)
+        wait_until_true(&self.stopped)
     }
 
     /// Completes when the broker has stopped serving clients.
-    pub(super) fn unserved(&self) -> impl Future<Output = ()> + Send + use<> {
-        is_true(&self.unserved)
+    pub(super) fn serving_stopped(&self) -> impl Future<Output = ()> + Send + use<> {
+        wait_until_true(&self.stopped_serving)
     }
 
     /// Spawns a task that is cancelled when the broker is told to stop.
@@ -87,12 +87,13 @@ impl Process {
     }
 
     /// Marks the broker as not ready, with the reason.
-    pub(super) fn waits(&self, why: impl Into<String>) {
-        self.readiness.send_replace(Readiness::NotReady(why.into()));
+    pub(super) fn set_not_ready(&self, reason: impl Into<String>) {
+        self.readiness
+            .send_replace(Readiness::NotReady(reason.into()));
     }
 }
 
-fn is_true(flag: &watch::Sender<bool>) -> impl Future<Output = ()> + Send + use<> {
+fn wait_until_true(flag: &watch::Sender<bool>) -> impl Future<Output = ()> + Send + use<> {
     let mut flag = flag.subscribe();
     async move { drop(flag.wait_for(|flag| *flag).await) }
 }
@@ -197,22 +198,22 @@ impl Running {
             process,
             ..
         } = self;
-        process.waits("the broker is about to stop");
+        process.set_not_ready("the broker is about to stop");
         process
-            .standing
-            .send_modify(|standing| standing.station = Station::Draining);
+            .status
+            .send_modify(|status| status.phase = Phase::Draining);
         // Give load balancers time to notice that this broker is not ready.
         tokio::time::sleep(settings.shutdown_delay).await;
         process.draining.send_replace(true);
         process.stopped.send_replace(true);
-        hand_over(&metadata).await;
+        transfer_leaderships(&metadata).await;
         let resigned = tokio::time::timeout(RESIGN_TIMEOUT, metadata.resign());
         if resigned.await.is_err() {
             tracing::warn!(
                 "the quorum's leadership was not transferred; the other voters elect a leader"
             );
         }
-        end_all(process, settings.shutdown_grace).await;
+        join_all_tasks(process, settings.shutdown_grace).await;
         metadata.stop().await;
         let mut result = Ok(());
         for shard in registry.shards() {
@@ -233,15 +234,17 @@ impl Running {
 
 /// Transfers this broker's leaderships immediately. Otherwise they would move only when its session
 /// expires.
-async fn hand_over(metadata: &MetadataHandle) {
+async fn transfer_leaderships(metadata: &MetadataHandle) {
     let image = metadata.image();
-    let own = image.broker(metadata.own());
-    let Some(own) = own.filter(|own| !own.fenced && image.brokers().count() > 1) else {
+    let registration = image.broker(metadata.own_id());
+    let Some(registration) =
+        registration.filter(|registration| !registration.fenced && image.brokers().count() > 1)
+    else {
         return;
     };
-    let fence = Command::FenceBroker(own.peer());
-    let handed_over = tokio::time::timeout(HAND_OVER_TIMEOUT, metadata.propose(fence)).await;
-    match handed_over {
+    let fence = Command::FenceBroker(registration.peer());
+    let result = tokio::time::timeout(LEADERSHIP_TRANSFER_TIMEOUT, metadata.propose(fence)).await;
+    match result {
         Ok(Ok(_)) => tracing::info!("leadership has moved to other brokers"),
         Ok(Err(error)) => {
             tracing::warn!(%error, "leadership moves only when this broker's session expires")
@@ -253,21 +256,21 @@ async fn hand_over(metadata: &MetadataHandle) {
 }
 
 /// Waits for all servers and tasks to exit. Connections are closed after the grace period.
-async fn end_all(process: Process, grace: Duration) {
+async fn join_all_tasks(process: Process, grace: Duration) {
     let deadline = tokio::time::Instant::now() + grace;
     for server in process.servers {
-        end(server, deadline).await;
+        join_or_abort(server, deadline).await;
     }
-    process.unserved.send_replace(true);
+    process.stopped_serving.send_replace(true);
     if let Some(internal) = process.internal {
-        end(internal, deadline).await;
+        join_or_abort(internal, deadline).await;
     }
     for task in process.tasks {
         drop(task.await);
     }
 }
 
-async fn end(mut server: JoinHandle<()>, deadline: tokio::time::Instant) {
+async fn join_or_abort(mut server: JoinHandle<()>, deadline: tokio::time::Instant) {
     if timeout_at(deadline, &mut server).await.is_err() {
         tracing::warn!("connections were closed after shutdown_grace");
         server.abort();

@@ -6,35 +6,35 @@ use headwater_core::group::GroupConfig;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-use super::data::Data;
+use super::data::OpenData;
+use super::maintenance::Maintenance;
 use super::restored_groups::take_restored;
 use super::running::{Addresses, Running};
-use super::stages::Base;
-use super::upkeep::Upkeep;
-use super::{abandoned, back, defaults, replicas};
+use super::stages::StartupContext;
+use super::{defaults, replicas, retirement, unfence};
 use crate::admin_http::Readiness;
 use crate::auth::Authorizer;
 use crate::contact::{self, Contact};
 use crate::facade::{Broker, BrokerParts, CLIENT_LISTENER};
 use crate::group::{self, Groups};
 use crate::grpc::internal::Serving;
+use crate::lifecycle::{BrokerStatus, Phase};
 use crate::memory::Memory;
-use crate::net::{Incoming, Places};
+use crate::net::{ConnectionLimit, Incoming};
 use crate::peer::forward::Forwarding;
 use crate::peer::replication::{Leaders, MoveThrottle};
-use crate::standing::{Standing, Station};
 use crate::tier::{BrokerTier, Driver, DriverParts};
 use crate::{grpc, kafka};
 
 /// Every log is open.
-pub(super) struct Opened {
-    pub(super) base: Base,
-    pub(super) data: Data,
+pub(super) struct LogsOpen {
+    pub(super) base: StartupContext,
+    pub(super) data: OpenData,
     pub(super) tier: Option<Arc<BrokerTier>>,
     pub(super) serving: watch::Sender<Option<Serving>>,
 }
 
-impl Opened {
+impl LogsOpen {
     /// Serves clients.
     pub(super) async fn serve(
         mut self,
@@ -88,7 +88,7 @@ impl Opened {
 
     /// Without an internal listener there are no other brokers.
     fn start_peer_tasks(&mut self, memory: &Memory) {
-        let Opened { base, data, .. } = self;
+        let LogsOpen { base, data, .. } = self;
         let Some(peers) = base.peers.clone() else {
             return;
         };
@@ -99,7 +99,7 @@ impl Opened {
             data,
             peers.clone(),
             memory.followers.clone(),
-            process.unserved(),
+            process.serving_stopped(),
         );
         process.tasks.push(tokio::spawn(replicas));
         let (settings, cluster) = (base.settings.clone(), data.ids.cluster_id);
@@ -107,13 +107,13 @@ impl Opened {
         process.spawn_until_stop(async move {
             futures::join!(
                 defaults::set_if_unanimous(&settings, cluster, &metadata, &peers),
-                abandoned::stop_if_abandoned(cluster, &metadata, &storage, &peers),
+                retirement::stop_if_retired(cluster, &metadata, &storage, &peers),
             );
         });
     }
 
     fn start_coordinators(&mut self, groups: &Arc<Groups>, memory: &Memory) {
-        let Opened { base, data, .. } = self;
+        let LogsOpen { base, data, .. } = self;
         let parts = group::CoordinatorParts {
             config: GroupConfig {
                 offsets_retention_ms: base.settings.offsets_retention.as_millis() as u64,
@@ -129,12 +129,16 @@ impl Opened {
             state_memory: memory.groups.clone(),
             append_memory: memory.peers.clone(),
         };
-        let coordinators = group::run(groups.clone(), Arc::new(parts), base.process.unserved());
+        let coordinators = group::run(
+            groups.clone(),
+            Arc::new(parts),
+            base.process.serving_stopped(),
+        );
         base.process.tasks.push(tokio::spawn(coordinators));
     }
 
     fn leaders(&self, memory: &Memory) -> Leaders {
-        let Opened { base, data, .. } = self;
+        let LogsOpen { base, data, .. } = self;
         Leaders {
             cluster: data.ids.cluster_id,
             image: data.images(),
@@ -142,7 +146,7 @@ impl Opened {
             memory: memory.peers.clone(),
             clock: data.clock.clone(),
             throttle: MoveThrottle::new(base.settings.move_bytes_per_second),
-            unserved: base.process.unserved.subscribe(),
+            stopped_serving: base.process.stopped_serving.subscribe(),
         }
     }
 
@@ -153,17 +157,17 @@ impl Opened {
         forwarding: Option<Arc<Forwarding>>,
         contact: watch::Sender<Contact>,
     ) {
-        let Opened {
+        let LogsOpen {
             base, data, tier, ..
         } = self;
         let process = &mut base.process;
-        let back = back::run(
+        let unfence = unfence::run(
             data.metadata.clone(),
             data.storage.clone(),
             process.readiness.clone(),
             process.stopped.subscribe(),
         );
-        process.tasks.push(tokio::spawn(back));
+        process.tasks.push(tokio::spawn(unfence));
         let parts = contact::MonitorParts {
             metadata: data.metadata.clone(),
             session: data.session.clone(),
@@ -186,7 +190,7 @@ impl Opened {
     }
 
     fn start_tier(&mut self) {
-        let Opened {
+        let LogsOpen {
             base,
             data,
             tier: Some(tier),
@@ -212,17 +216,17 @@ impl Opened {
 
     /// Accepts clients, starts the periodic upkeep, and reports the broker as ready.
     fn start_listeners(self, broker: Arc<Broker>) -> Running {
-        let Opened { base, data, .. } = self;
-        let Base {
+        let LogsOpen { base, data, .. } = self;
+        let StartupContext {
             mut process,
             settings,
             metrics,
             ..
         } = base;
-        let places = Places::new(
+        let places = ConnectionLimit::new(
             settings.limits.connections_max,
             metrics.connections.clone(),
-            metrics.connections_refused.clone(),
+            metrics.connections_rejected.clone(),
         );
         if let Some(listener) = base.kafka {
             let incoming = Incoming::new(listener, places.clone());
@@ -237,7 +241,7 @@ impl Opened {
             process.stopping(),
         )));
         let identity = Arc::new(Mutex::new(data.identity));
-        let upkeep = Upkeep {
+        let maintenance = Maintenance {
             broker: broker.clone(),
             metadata: data.metadata.clone(),
             storage: data.storage.clone(),
@@ -245,10 +249,10 @@ impl Opened {
             identity: identity.clone(),
         };
         let stop = process.stopped.subscribe();
-        process.tasks.push(tokio::spawn(upkeep.run(stop)));
+        process.tasks.push(tokio::spawn(maintenance.run(stop)));
         let ids = data.ids;
-        process.standing.send_replace(Standing {
-            station: Station::Serving,
+        process.status.send_replace(BrokerStatus {
+            phase: Phase::Serving,
             cluster: Some(ids.cluster_id),
             broker: Some(ids.broker_id),
         });

@@ -13,28 +13,28 @@ use uuid::Uuid;
 
 use super::data;
 use super::directory::{self, Directory};
-use super::form::Ways;
+use super::form::Network;
 use super::join;
 use super::listen::{listen, listen_for_kafka, listeners};
-use super::registration::{Belonging, Retired};
+use super::registration::{ClusterMembership, Retired};
 use super::running::{Addresses, Process};
-use super::serve::Opened;
+use super::serve::LogsOpen;
 use crate::admin_http::{self, AdminState};
 use crate::config::Settings;
 use crate::grpc;
 use crate::grpc::internal::Serving;
-use crate::limits::{DIRECTORY_LOOK_INTERVAL, DIRECTORY_WAIT, HTTP_CONNECTION_TIMEOUT};
+use crate::lifecycle::{Admission, BrokerStatus, LifecycleHandle, Phase};
+use crate::limits::{DIRECTORY_POLL_INTERVAL, DIRECTORY_WAIT, HTTP_CONNECTION_TIMEOUT};
 use crate::metadata::MetadataHandle;
 use crate::metrics::Metrics;
 use crate::net::Listeners;
 use crate::peer::Peers;
 use crate::secret::Secret;
-use crate::standing::{Admission, Member, Standing, Station};
 use crate::tier::BrokerTier;
 use crate::tier::store::StoreMetrics;
 
 /// State that is passed through all stages.
-pub(super) struct Base {
+pub(super) struct StartupContext {
     pub(super) process: Process,
     pub(super) settings: Arc<Settings>,
     /// The client listener, which is served last.
@@ -49,7 +49,7 @@ pub(super) struct Base {
     store_metrics: StoreMetrics,
 }
 
-impl Base {
+impl StartupContext {
     fn set_cluster(&self, cluster: Option<ClusterId>) {
         if let (Some(peers), Some(cluster)) = (&self.peers, cluster) {
             peers.set_cluster(cluster);
@@ -59,12 +59,12 @@ impl Base {
 
 /// All listeners are bound, and metrics and health are served.
 pub(super) struct Listening {
-    base: Base,
+    base: StartupContext,
     internal: Option<(TcpListener, Arc<Secret>)>,
 }
 
 impl Listening {
-    pub(super) fn begin(settings: Settings) -> anyhow::Result<Listening> {
+    pub(super) fn bind(settings: Settings) -> anyhow::Result<Listening> {
         let (listener, client) = listen("client", settings.listen.client)?;
         let (http_listener, http) = listen("HTTP", settings.listen.http)?;
         let kafka = listen_for_kafka(settings.listen.kafka)?;
@@ -98,7 +98,7 @@ impl Listening {
             process.stopping(),
         );
         process.tasks.push(tokio::spawn(http_server));
-        let base = Base {
+        let base = StartupContext {
             listeners: listeners(&settings, &process.addresses),
             peers: internal.as_ref().map(|(_, secret)| {
                 Arc::new(Peers::new(
@@ -122,57 +122,57 @@ impl Listening {
     /// exiting.
     pub(super) async fn identify(self) -> anyhow::Result<Identified> {
         let Listening { mut base, internal } = self;
-        let patience = match internal {
+        let lock_timeout = match internal {
             Some(_) => DIRECTORY_WAIT,
             None => Duration::ZERO,
         };
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + lock_timeout;
         let directory = loop {
             let settings = base.settings.clone();
             let identified = tokio::task::spawn_blocking(move || directory::identify(&settings));
             match identified.await.context("opening the data directory")? {
                 Err(error) if directory::is_in_use(&error) && Instant::now() < deadline => {
                     tracing::info!(%error, "waiting for the other broker to exit");
-                    base.process.waits(format!("{error:#}"));
-                    tokio::time::sleep(DIRECTORY_LOOK_INTERVAL).await;
+                    base.process.set_not_ready(format!("{error:#}"));
+                    tokio::time::sleep(DIRECTORY_POLL_INTERVAL).await;
                 }
                 identified => break identified?,
             }
         };
-        base.process.standing.send_replace(Standing {
-            station: Station::Opening,
+        base.process.status.send_replace(BrokerStatus {
+            phase: Phase::Opening,
             cluster: directory.identity.cluster(),
             broker: directory.identity.broker(),
         });
         base.set_cluster(directory.identity.cluster());
-        let (admissions, to_admit) = mpsc::channel(1);
-        let member = Member {
+        let (admissions, admission_receiver) = mpsc::channel(1);
+        let lifecycle = LifecycleHandle {
             storage: directory.identity.storage(),
             disk_empty: directory.empty,
-            standing: base.process.standing.subscribe(),
+            status: base.process.status.subscribe(),
             admissions,
         };
-        let (serving, served) = watch::channel(None);
-        let (metadata, known) = watch::channel(None);
+        let (serving, serving_receiver) = watch::channel(None);
+        let (metadata, metadata_receiver) = watch::channel(None);
         if let (Some((listener, secret)), Some(peers)) = (internal, base.peers.clone()) {
             base.process.internal = Some(tokio::spawn(grpc::internal::serve(
                 listener,
                 base.settings.clone(),
                 secret,
-                member,
-                grpc::internal::Answering {
+                lifecycle,
+                grpc::internal::InternalDeps {
                     peers,
-                    metadata: known,
-                    serving: served,
-                    unserved: base.process.unserved.subscribe(),
+                    metadata: metadata_receiver,
+                    serving: serving_receiver,
+                    stopped_serving: base.process.stopped_serving.subscribe(),
                 },
-                base.process.unserved(),
+                base.process.serving_stopped(),
             )));
         }
         Ok(Identified {
             base,
             directory,
-            to_admit,
+            admissions: admission_receiver,
             serving,
             metadata,
         })
@@ -181,10 +181,10 @@ impl Listening {
 
 /// The data directory is locked and identified, and the internal listener is serving.
 pub(super) struct Identified {
-    base: Base,
+    base: StartupContext,
     directory: Directory,
     /// Receives requests to form or join a cluster.
-    to_admit: mpsc::Receiver<Admission>,
+    admissions: mpsc::Receiver<Admission>,
     serving: watch::Sender<Option<Serving>>,
     metadata: watch::Sender<Option<MetadataHandle>>,
 }
@@ -200,12 +200,12 @@ impl Identified {
             metadata,
             ..
         } = self;
-        let standing = &base.process.standing;
-        standing.send_modify(|standing| standing.station = Station::Opening);
-        let (directory, belonging) = match admission {
+        let status = &base.process.status;
+        status.send_modify(|status| status.phase = Phase::Opening);
+        let (directory, cluster_membership) = match admission {
             Admission::Form(cluster) => (
                 directory,
-                Belonging {
+                ClusterMembership {
                     cluster,
                     joined: None,
                 },
@@ -214,21 +214,21 @@ impl Identified {
                 let peers = base.peers.clone();
                 let peers = peers.context("to join a cluster, set internal.secret_file")?;
                 base.process
-                    .waits("waiting for one of the brokers in the join setting");
+                    .set_not_ready("waiting for one of the brokers in the join setting");
                 join::join(&base.settings, &base.listeners, &peers, &members, directory).await?
             }
         };
-        let cluster = belonging.cluster;
+        let cluster = cluster_membership.cluster;
         let directory = directory
             .change(move |identity| identity.bind_cluster(cluster))
             .await?;
-        standing.send_modify(|standing| standing.cluster = Some(cluster));
+        status.send_modify(|status| status.cluster = Some(cluster));
         base.set_cluster(Some(cluster));
-        base.process.waits("opening the log");
+        base.process.set_not_ready("opening the log");
         Ok(Formed {
             base,
             directory,
-            belonging,
+            cluster_membership,
             serving,
             metadata,
         })
@@ -237,7 +237,7 @@ impl Identified {
     /// Decides which cluster to form or join, from the disk, the settings or else the operator's
     /// request.
     async fn admission(&mut self) -> anyhow::Result<Admission> {
-        let Base {
+        let StartupContext {
             settings, process, ..
         } = &self.base;
         let identity = &self.directory.identity;
@@ -263,12 +263,12 @@ impl Identified {
             "the data directory belongs to no cluster; waiting for FormCluster or JoinCluster"
         );
         process
-            .standing
-            .send_modify(|standing| standing.station = Station::Unformed);
-        process.waits("waiting for FormCluster on the internal listener");
+            .status
+            .send_modify(|status| status.phase = Phase::Unformed);
+        process.set_not_ready("waiting for FormCluster on the internal listener");
         loop {
             match self
-                .to_admit
+                .admissions
                 .recv()
                 .await
                 .context("the internal listener stopped before the cluster was formed")?
@@ -282,20 +282,20 @@ impl Identified {
 
 /// The data directory belongs to a cluster.
 pub(super) struct Formed {
-    base: Base,
+    base: StartupContext,
     directory: Directory,
-    belonging: Belonging,
+    cluster_membership: ClusterMembership,
     serving: watch::Sender<Option<Serving>>,
     metadata: watch::Sender<Option<MetadataHandle>>,
 }
 
 impl Formed {
     /// Opens the tier and every log.
-    pub(super) async fn open(self) -> anyhow::Result<Opened> {
+    pub(super) async fn open(self) -> anyhow::Result<LogsOpen> {
         let Formed {
             base,
             directory,
-            belonging,
+            cluster_membership,
             serving,
             metadata,
         } = self;
@@ -304,17 +304,27 @@ impl Formed {
             None => None,
             Some(tier) => {
                 let (data_dir, metrics) = (&settings.data_dir, &base.store_metrics);
-                let opened = BrokerTier::open(tier, data_dir, belonging.cluster, metrics).await;
+                let opened =
+                    BrokerTier::open(tier, data_dir, cluster_membership.cluster, metrics).await;
                 Some(opened.context("opening the tier")?)
             }
         };
-        let eager = tier.as_ref().map(|tier| tier.eager);
-        let ways = Ways {
+        let eager = tier.as_ref().map(|tier| tier.shares_disk);
+        let network = Network {
             listeners: base.listeners.clone(),
             peers: base.peers.clone(),
             metadata,
         };
-        let opening = move || data::open(&settings, &metrics, directory, belonging, ways, eager);
+        let opening = move || {
+            data::open(
+                &settings,
+                &metrics,
+                directory,
+                cluster_membership,
+                network,
+                eager,
+            )
+        };
         let data = tokio::task::spawn_blocking(opening).await;
         let data = match data.context("opening the data directory")? {
             Err(error) if error.is::<Retired>() => {
@@ -323,12 +333,12 @@ impl Formed {
                     reason = format!("{error:#}"),
                     "this broker is no longer needed; stop it"
                 );
-                base.process.waits(format!("{error:#}"));
+                base.process.set_not_ready(format!("{error:#}"));
                 std::future::pending().await
             }
             data => data?,
         };
-        Ok(Opened {
+        Ok(LogsOpen {
             base,
             data,
             tier,

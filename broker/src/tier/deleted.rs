@@ -10,33 +10,33 @@ const RETRY_MS: u64 = 10_000;
 
 /// Deleted topics that may still have objects.
 #[derive(Default)]
-pub(super) struct Deleted {
-    topics: HashMap<TopicId, Topic>,
+pub(super) struct TopicDeletions {
+    topics: HashMap<TopicId, DeletionState>,
     /// Only one deletion runs at a time, because nothing waits for it.
     running: Option<TopicId>,
 }
 
 #[derive(Clone, Copy, Default)]
-struct Topic {
+struct DeletionState {
     empty_since_ms: Option<u64>,
     /// Earliest time to retry after a failure.
     retry_at_ms: u64,
 }
 
-impl Deleted {
+impl TopicDeletions {
     /// Returns the next topic to clean up, of the deleted topics that wait for the tier. `is_busy`
     /// reports that a write started before the deletion may still create an object, so that an
     /// empty listing is not final.
     pub(super) fn plan(
         &mut self,
-        tombstones: impl Iterator<Item = TopicId>,
+        deleted_topics: impl Iterator<Item = TopicId>,
         grace_ms: u64,
         now_ms: u64,
         is_busy: impl Fn(TopicId) -> bool,
     ) -> Option<TopicId> {
-        let tombstones: HashSet<TopicId> = tombstones.collect();
-        self.topics.retain(|id, _| tombstones.contains(id));
-        for id in tombstones {
+        let deleted_topics: HashSet<TopicId> = deleted_topics.collect();
+        self.topics.retain(|id, _| deleted_topics.contains(id));
+        for id in deleted_topics {
             let topic = self.topics.entry(id).or_default();
             if is_busy(id) {
                 topic.empty_since_ms = None;
@@ -57,7 +57,12 @@ impl Deleted {
 
     /// Records the number of objects deleted, or `None` if a store request failed. Returns whether
     /// the topic's objects are all gone, so that its deletion no longer waits for the tier.
-    pub(super) fn swept(&mut self, id: TopicId, objects: Option<usize>, now_ms: u64) -> bool {
+    pub(super) fn record_result(
+        &mut self,
+        id: TopicId,
+        objects: Option<usize>,
+        now_ms: u64,
+    ) -> bool {
         self.running = None;
         let Some(topic) = self.topics.get_mut(&id) else {
             return false;
@@ -89,51 +94,57 @@ mod tests {
         TopicId(Uuid::from_u128(n))
     }
 
-    fn plan(deleted: &mut Deleted, now_ms: u64, busy: bool) -> Option<TopicId> {
+    fn plan(deleted: &mut TopicDeletions, now_ms: u64, busy: bool) -> Option<TopicId> {
         deleted.plan([id(1)].into_iter(), GRACE_MS, now_ms, |_| busy)
     }
 
     #[test]
-    fn a_topic_is_gone_when_nothing_of_it_is_found_twice_a_grace_apart() {
-        let mut deleted = Deleted::default();
+    fn a_topic_is_gone_after_two_empty_listings_a_grace_period_apart() {
+        let mut deleted = TopicDeletions::default();
         assert_eq!(plan(&mut deleted, 0, false), Some(id(1)));
         assert_eq!(plan(&mut deleted, 0, false), None, "one at a time");
-        assert!(!deleted.swept(id(1), Some(7), 10));
+        assert!(!deleted.record_result(id(1), Some(7), 10));
         assert_eq!(
             plan(&mut deleted, 10, false),
             Some(id(1)),
             "more may be there"
         );
-        assert!(!deleted.swept(id(1), Some(0), 20));
+        assert!(!deleted.record_result(id(1), Some(0), 20));
         assert_eq!(plan(&mut deleted, 1_019, false), None);
         assert_eq!(plan(&mut deleted, 1_020, false), Some(id(1)));
-        assert!(!deleted.swept(id(1), Some(1), 1_020), "one came late");
+        assert!(
+            !deleted.record_result(id(1), Some(1), 1_020),
+            "one came late"
+        );
         assert_eq!(plan(&mut deleted, 1_020, false), Some(id(1)));
-        assert!(!deleted.swept(id(1), Some(0), 1_030));
+        assert!(!deleted.record_result(id(1), Some(0), 1_030));
         assert_eq!(plan(&mut deleted, 2_030, false), Some(id(1)));
-        assert!(deleted.swept(id(1), Some(0), 2_030));
+        assert!(deleted.record_result(id(1), Some(0), 2_030));
     }
 
     #[test]
-    fn what_is_still_being_written_is_waited_for() {
-        let mut deleted = Deleted::default();
+    fn deletion_waits_for_writes_in_flight() {
+        let mut deleted = TopicDeletions::default();
         for now_ms in [0, 500, 1_000, 5_000] {
             assert_eq!(plan(&mut deleted, now_ms, true), Some(id(1)));
-            assert!(!deleted.swept(id(1), Some(0), now_ms), "it may still come");
+            assert!(
+                !deleted.record_result(id(1), Some(0), now_ms),
+                "it may still come"
+            );
         }
         assert_eq!(plan(&mut deleted, 5_999, false), None);
         assert_eq!(plan(&mut deleted, 6_000, false), Some(id(1)));
-        assert!(deleted.swept(id(1), Some(0), 6_000));
+        assert!(deleted.record_result(id(1), Some(0), 6_000));
     }
 
     #[test]
-    fn a_topic_that_cannot_be_deleted_holds_up_no_other() {
-        let mut deleted = Deleted::default();
+    fn a_failing_deletion_does_not_block_other_topics() {
+        let mut deleted = TopicDeletions::default();
         let both = || [id(1), id(2)].into_iter();
         let mut seen = HashSet::new();
         for now_ms in 0..2 {
             let next = deleted.plan(both(), GRACE_MS, now_ms, |_| false).unwrap();
-            assert!(!deleted.swept(next, None, now_ms));
+            assert!(!deleted.record_result(next, None, now_ms));
             seen.insert(next);
         }
         assert_eq!(seen.len(), 2);

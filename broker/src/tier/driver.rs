@@ -4,10 +4,10 @@
 //! It makes no decisions: [`headwater_tier::Partition`] and the metadata do.
 
 mod commit;
-mod done;
+mod completion;
+mod jobs;
+mod maintenance;
 mod slot;
-mod upkeep;
-mod work;
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
@@ -24,23 +24,24 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::deleted::Deleted;
-use super::replaced::Replaced;
+use super::deleted::TopicDeletions;
 use super::snapshots::Snapshots;
+use super::superseded::SupersededObjects;
 use super::{BrokerTier, head, members};
 use crate::clock::Clock;
 use crate::limits::{
-    TIER_LOOK_INTERVAL, TIER_PARTITIONS_PER_TICK_MAX, TIER_PROBE_TIMEOUT, TIER_SMALL_REQUESTS_MAX,
-    TIER_TICK_MAX, TIER_UPLOADS_WAITING_MAX, TIER_VIEWS_AT_ONCE, TIER_WAKE_DELAY,
+    TIER_CONCURRENT_VIEWS_MAX, TIER_PARTITIONS_PER_TICK_MAX, TIER_POLL_INTERVAL,
+    TIER_PROBE_TIMEOUT, TIER_SMALL_REQUESTS_MAX, TIER_TICK_MAX, TIER_UPLOADS_WAITING_MAX,
+    TIER_WAKE_DELAY,
 };
-use crate::metadata::{Leadership, MetadataHandle};
+use crate::metadata::{MetadataHandle, QuorumLeadership};
 use crate::metrics::Metrics;
 use crate::partition::handle::PartitionHandle;
 use crate::partition::registry::Registry;
 use crate::storage::Storage;
 
+use self::jobs::Completion;
 use self::slot::{Slot, backlog, log_state};
-use self::work::Done;
 
 /// The dependencies of a [`Driver`].
 pub struct DriverParts {
@@ -62,24 +63,24 @@ pub struct DriverParts {
 pub struct Driver {
     parts: DriverParts,
     /// The identity under which this process owns the objects.
-    own: Owner,
+    owner: Owner,
     /// As of the last metadata refresh.
-    leadership: Leadership,
+    leadership: QuorumLeadership,
     slots: HashMap<PartitionKey, Slot>,
-    running: JoinSet<Done>,
+    running: JoinSet<Completion>,
     /// Heads waiting to be committed.
     proposals: Vec<Proposal>,
     committing: bool,
     commit_at_ms: u64,
-    deleted: Deleted,
+    topic_deletions: TopicDeletions,
     snapshots: Snapshots,
-    replaced: Replaced,
+    superseded: SupersededObjects,
     probing: bool,
     probe_at_ms: u64,
-    looking_for_holds: bool,
-    look_for_holds_at_ms: u64,
+    checking_holds: bool,
+    check_holds_at_ms: u64,
     uploads: Arc<Semaphore>,
-    small: Arc<Semaphore>,
+    small_requests: Arc<Semaphore>,
     /// Number of uploads and manifest writes in flight, by topic.
     writing: HashMap<TopicId, usize>,
     /// Number of uploads in flight or waiting for a permit.
@@ -93,7 +94,7 @@ impl Driver {
     pub fn new(parts: DriverParts) -> Driver {
         let image = parts.metadata.image();
         let broker = image.broker(parts.broker);
-        let own = Owner {
+        let owner = Owner {
             broker: parts.broker.0,
             epoch: broker
                 .expect("a broker is registered before it serves")
@@ -102,23 +103,23 @@ impl Driver {
             process: Uuid::new_v4(),
         };
         Driver {
-            own,
+            owner,
             leadership: parts.metadata.leadership(),
             uploads: Arc::new(Semaphore::new(parts.tier.settings.upload_concurrency)),
-            small: Arc::new(Semaphore::new(TIER_SMALL_REQUESTS_MAX)),
+            small_requests: Arc::new(Semaphore::new(TIER_SMALL_REQUESTS_MAX)),
             parts,
             slots: HashMap::new(),
             running: JoinSet::new(),
             proposals: Vec::new(),
             committing: false,
             commit_at_ms: 0,
-            deleted: Deleted::default(),
+            topic_deletions: TopicDeletions::default(),
             snapshots: Snapshots::default(),
-            replaced: Replaced::default(),
+            superseded: SupersededObjects::default(),
             probing: false,
             probe_at_ms: 0,
-            looking_for_holds: false,
-            look_for_holds_at_ms: 0,
+            checking_holds: false,
+            check_holds_at_ms: 0,
             writing: HashMap::new(),
             uploading: 0,
             woken: HashSet::new(),
@@ -137,12 +138,12 @@ impl Driver {
 
     /// Polls all partitions on every tick, and a partition soon after one of its jobs completes.
     async fn work(&mut self) {
-        self.image();
+        self.refresh_image();
         if self.parts.tier.is_probed() {
             // Take ownership before the first poll, which could otherwise start nothing. On
             // failure, a tick retries.
-            let taken = tokio::time::timeout(TIER_PROBE_TIMEOUT, self.take_over()).await;
-            if let Ok(Err(error)) = taken {
+            let result = tokio::time::timeout(TIER_PROBE_TIMEOUT, self.take_over()).await;
+            if let Ok(Err(error)) = result {
                 tracing::warn!(%error, "cannot take ownership of the tier; will retry");
             }
         }
@@ -160,19 +161,19 @@ impl Driver {
             tokio::select! {
                 _ = tick.tick() => self.tick().await,
                 () = wake => {
-                    let image = self.image();
-                    self.look(&image, true).await;
+                    let image = self.refresh_image();
+                    self.poll_partitions(&image, true).await;
                 }
-                Some(done) = self.running.join_next() => match done {
-                    Ok(done) => self.done(done),
-                    Err(error) => self.begin_anew(&error.to_string()),
+                Some(completion) = self.running.join_next() => match completion {
+                    Ok(completion) => self.on_completion(completion),
+                    Err(error) => self.reset(&error.to_string()),
                 },
             }
         }
     }
 
     /// Returns the current metadata image, and refreshes the leadership and membership.
-    fn image(&mut self) -> Arc<Image> {
+    fn refresh_image(&mut self) -> Arc<Image> {
         self.leadership = self.parts.metadata.leadership();
         let image = self.parts.metadata.image();
         let members = members(&image, self.leadership.confirmed_ms);
@@ -187,43 +188,43 @@ impl Driver {
 
     async fn tick(&mut self) {
         self.commit();
-        let image = self.image();
+        let image = self.refresh_image();
         let (state, broker) = (&self.parts.tier.state, self.parts.broker);
         self.slots.retain(|key, slot| {
             let partition = image.partition(*key);
-            let stays = partition.is_some_and(|partition| slot.is_led(partition, broker));
-            if !stays {
-                state.blocked(*key, None);
+            let is_led = partition.is_some_and(|partition| slot.is_led_by(partition, broker));
+            if !is_led {
+                state.set_blocked(*key, None);
             }
-            stays
+            is_led
         });
-        self.look(&image, false).await;
-        self.clean_up(&image);
+        self.poll_partitions(&image, false).await;
+        self.run_maintenance(&image);
         self.report();
     }
 
     /// Plans the woken partitions, or all that may have work.
-    async fn look(&mut self, image: &Image, woken: bool) {
+    async fn poll_partitions(&mut self, image: &Image, only_woken: bool) {
         self.wake_at = None;
         let keys = std::mem::take(&mut self.woken);
         // Start nothing if ownership is lost, or if leadership is unconfirmed: the work could not
         // be committed, or not soon.
         let now_ms = self.parts.clock.now().monotonic_ms;
-        if self.parts.tier.state.is_given_up() || !self.is_confirmed(now_ms) {
+        if self.parts.tier.state.has_lost_ownership() || !self.is_confirmed(now_ms) {
             return;
         }
-        let handles = match woken {
+        let handles = match only_woken {
             true => {
                 let handles = keys.iter().map(|key| self.parts.registry.get(*key));
                 handles.flatten().collect()
             }
             false => self.parts.registry.handles(),
         };
-        let due = self.due(image, handles);
-        for some in due.chunks(TIER_VIEWS_AT_ONCE) {
-            let views = some.iter().map(|handle| handle.tier_view());
+        let due = self.due_partitions(image, handles);
+        for chunk in due.chunks(TIER_CONCURRENT_VIEWS_MAX) {
+            let views = chunk.iter().map(|handle| handle.tier_view());
             let views = futures::future::join_all(views).await;
-            for (handle, view) in some.iter().zip(views) {
+            for (handle, view) in chunk.iter().zip(views) {
                 if let Some(view) = view {
                     self.plan(image, handle, view);
                 }
@@ -232,7 +233,7 @@ impl Driver {
     }
 
     /// Returns a bounded number of partitions that may have work. Cheap for idle partitions.
-    fn due(
+    fn due_partitions(
         &mut self,
         image: &Image,
         mut handles: Vec<Arc<PartitionHandle>>,
@@ -264,26 +265,26 @@ impl Driver {
             if (partition.leader, partition.leader_epoch) != (Some(self.parts.broker), epoch) {
                 continue;
             }
-            let present = partition.tier.map(head);
+            let current_head = partition.tier.map(head);
             let slot = self.slots.get(&key);
             if slot.is_none_or(|slot| slot.partition.leader_epoch() != epoch) {
                 let policy = self.policy(image, topic);
-                let spread_ms = rand::rng().random_range(0..=policy.gc_interval_ms / 4);
-                let partition = Partition::new(key, epoch, present, now, &policy, spread_ms);
+                let jitter_ms = rand::rng().random_range(0..=policy.gc_interval_ms / 4);
+                let partition = Partition::new(key, epoch, current_head, now, &policy, jitter_ms);
                 self.slots.insert(key, Slot::new(partition, topic.revision));
             }
             let Some(slot) = self.slots.get_mut(&key) else {
                 continue;
             };
-            if slot.is_due(&published, present, topic.revision, now.monotonic_ms) {
+            if slot.is_due(&published, current_head, topic.revision, now.monotonic_ms) {
                 // Add jitter, so that partitions created together do not stay synchronized.
-                let interval_ms = TIER_LOOK_INTERVAL.as_millis() as u64;
-                let spread_ms = rand::rng().random_range(0..=interval_ms / 4);
-                slot.look_at_ms = now.monotonic_ms + interval_ms - spread_ms;
+                let interval_ms = TIER_POLL_INTERVAL.as_millis() as u64;
+                let jitter_ms = rand::rng().random_range(0..=interval_ms / 4);
+                slot.poll_at_ms = now.monotonic_ms + interval_ms - jitter_ms;
                 slot.revision = topic.revision;
                 // During a backoff, planning only updates the backlog. Stay touched, to plan again
                 // as soon as it ends.
-                slot.touched = slot.backs_off(now.monotonic_ms);
+                slot.is_dirty = slot.is_backing_off(now.monotonic_ms);
                 due.push(handle);
             }
         }
@@ -323,19 +324,19 @@ impl Driver {
             return;
         };
         let log = log_state(&view);
-        let present = partition.tier.map(head);
-        slot.backlog = backlog(&log, present, policy.tiering);
+        let current_head = partition.tier.map(head);
+        slot.backlog = backlog(&log, current_head, policy.tiering);
         slot.tiering = policy.tiering;
         // If many uploads are already waiting, defer this one instead of queueing it in memory.
         policy.tiering &= self.uploading < TIER_UPLOADS_WAITING_MAX;
         let now = self.parts.clock.now();
-        let draw = &mut Uuid::new_v4;
+        let new_uuid = &mut Uuid::new_v4;
         let confirmed_ms = self.leadership.confirmed_ms;
         let actions = slot
             .partition
-            .plan(present, confirmed_ms, &log, &policy, now, draw);
-        let why = slot.partition.last_error();
-        self.parts.tier.state.blocked(key, why);
+            .plan(current_head, confirmed_ms, &log, &policy, now, new_uuid);
+        let reason = slot.partition.last_error();
+        self.parts.tier.state.set_blocked(key, reason);
         for action in actions {
             self.start(action, handle, &view);
         }
@@ -344,7 +345,7 @@ impl Driver {
     /// Schedules a partition to be polled soon.
     fn wake(&mut self, key: PartitionKey) {
         if let Some(slot) = self.slots.get_mut(&key) {
-            slot.touched = true;
+            slot.is_dirty = true;
             self.woken.insert(key);
             self.wake_at
                 .get_or_insert_with(|| Instant::now() + TIER_WAKE_DELAY);
@@ -354,7 +355,7 @@ impl Driver {
     /// Resets the driver after a task panicked, because anything waiting for its result would wait
     /// forever. This is safe: the durable state is in the metadata and the logs, and garbage
     /// collection waits for the full grace period again.
-    fn begin_anew(&mut self, error: &str) {
+    fn reset(&mut self, error: &str) {
         tracing::error!(error, "a tier task has failed; restarting it");
         self.running.abort_all();
         self.running = JoinSet::new();
@@ -364,10 +365,10 @@ impl Driver {
         self.uploading = 0;
         self.committing = false;
         self.probing = false;
-        self.deleted = Deleted::default();
+        self.topic_deletions = TopicDeletions::default();
         self.snapshots = Snapshots::default();
-        self.replaced = Replaced::default();
-        self.looking_for_holds = false;
+        self.superseded = SupersededObjects::default();
+        self.checking_holds = false;
     }
 
     fn report(&self) {
@@ -378,14 +379,14 @@ impl Driver {
             sum.1 += segments;
             sum.2 = sum.2.into_iter().chain(since_ms).min();
         }
-        self.parts.tier.state.backlog(sum.0, sum.1, sum.2);
+        self.parts.tier.state.set_backlog(sum.0, sum.1, sum.2);
         let garbage = self.slots.values().map(|slot| slot.garbage).sum();
         let uploading = self
             .slots
             .iter()
             .map(|(&key, slot)| (key, slot.partition.uploading()));
         let uploading = uploading.filter(|(_, segments)| *segments > 0).collect();
-        self.parts.tier.state.under_way(garbage, uploading);
+        self.parts.tier.state.set_pending(garbage, uploading);
         let metrics = &self.parts.metrics;
         metrics.tier_backlog_bytes.set(sum.0 as i64);
         metrics.tier_backlog_segments.set(sum.1 as i64);

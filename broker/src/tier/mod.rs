@@ -3,14 +3,14 @@
 
 mod deleted;
 mod driver;
+mod monitored;
 mod read_ahead;
-mod replaced;
 mod segment;
 pub(crate) mod settings;
 mod snapshots;
 mod state;
 pub mod store;
-mod watched;
+mod superseded;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -27,15 +27,15 @@ use tokio::sync::Semaphore;
 
 pub use driver::{Driver, DriverParts};
 pub use read_ahead::ReadAhead;
-pub use state::{Side, TierFacts, TierState};
+pub use state::{RequestKind, TierState, TierStatusSnapshot};
 
 use self::settings::Tier as Settings;
 use crate::limits::{TIER_PROBE_TIMEOUT, TIER_READS_MAX};
+use crate::tier::monitored::MonitoredStore;
 use crate::tier::store::{StoreMetrics, StoreOptions};
-use crate::tier::watched::Watched;
 
 /// One in this many bytes of the cache is for manifests, pages and footers.
-const META_PARTS: u64 = 4;
+const META_CACHE_DIVISOR: u64 = 4;
 
 /// The tier of this broker.
 pub struct BrokerTier {
@@ -45,7 +45,7 @@ pub struct BrokerTier {
     /// The store's URL, with secrets redacted.
     pub url: String,
     /// Whether the tier is on the same disk as the data directory.
-    pub eager: bool,
+    pub shares_disk: bool,
     /// Whether only this broker can reach the tier. It is then used only for partitions with a
     /// single replica.
     pub is_private: bool,
@@ -79,15 +79,15 @@ impl BrokerTier {
         let credentials = settings.credentials_dir.as_deref();
         let options = StoreOptions::default();
         let store = store::open(&settings.url, credentials, data_dir, &options, metrics)?;
-        let meta_bytes = settings.cache_bytes / META_PARTS;
+        let meta_bytes = settings.cache_bytes / META_CACHE_DIVISOR;
         let limits = CacheLimits {
             chunk_bytes: settings.cache_bytes - meta_bytes,
             meta_bytes,
         };
         let state = Arc::new(TierState::default());
-        let store: Arc<dyn Store> = Arc::new(Watched::new(store, state.clone()));
+        let store: Arc<dyn Store> = Arc::new(MonitoredStore::new(store, state.clone()));
         let tier = BrokerTier {
-            eager: store::shares_disk(&settings.url, data_dir),
+            shares_disk: store::shares_disk(&settings.url, data_dir),
             is_private: store::is_private(&settings.url, data_dir),
             url: store::redacted(&settings.url),
             fence: FenceWatch::default(),
@@ -104,11 +104,11 @@ impl BrokerTier {
             let detail = format!("no response within {} s", TIER_PROBE_TIMEOUT.as_secs());
             let error = StoreError::new(StoreErrorKind::Unavailable, "probe", &tier.url, detail);
             tier.state
-                .failed(Side::Write, &error, crate::clock::wall_ms());
+                .record_failure(RequestKind::Write, &error, crate::clock::wall_ms());
             Err(error)
         });
         if let Err(error) = probed {
-            let error_text = store::explained(&error);
+            let error_text = store::with_remedy(&error);
             ensure!(!error.is_permanent() || has_data(data_dir), error_text);
             tracing::warn!(
                 url = tier.url,
@@ -118,7 +118,7 @@ impl BrokerTier {
         }
         tracing::info!(
             url = tier.url,
-            eager = tier.eager,
+            eager = tier.shares_disk,
             "tiered storage is enabled"
         );
         Ok(Arc::new(tier))
@@ -128,7 +128,7 @@ impl BrokerTier {
     pub(crate) async fn probe(&self) -> Result<(), StoreError> {
         let (store, cluster) = (self.tier.store(), self.tier.cluster());
         let probed = store::probe(store, cluster).await;
-        self.state.tried(&probed);
+        self.state.record_probe(&probed);
         if probed.is_ok() {
             self.probed.store(true, Ordering::Relaxed);
         }
@@ -136,11 +136,11 @@ impl BrokerTier {
     }
 
     /// Takes ownership of the objects from this broker's previous process.
-    pub(crate) async fn take_over(&self, own: Owner) -> Result<(), StoreError> {
-        match self.fence.take_over(&self.tier, own).await {
+    pub(crate) async fn take_over(&self, owner: Owner) -> Result<(), StoreError> {
+        match self.fence.take_over(&self.tier, owner).await {
             Ok(()) => {}
             Err(TierError::Store(error)) => return Err(error),
-            Err(error) if self.state.gives_up(&error) => {}
+            Err(error) if self.state.record_ownership_loss(&error) => {}
             Err(error) => tracing::warn!(%error, "cannot take ownership of the tier; will retry"),
         }
         Ok(())

@@ -15,15 +15,15 @@ use crate::limits::TIER_READ_AHEADS_MAX;
 const BYTES_MAX: u64 = 4 << 20;
 
 /// A partition with no read for this long has no active reader.
-const RECENT: Duration = Duration::from_secs(2);
+const READER_IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Divides the read-ahead budget among the active readers. A larger budget would evict prefetched
 /// chunks before their readers reach them, so every chunk would be fetched several times.
 pub struct ReadAhead {
     /// Half the cache. The other half holds the chunks being read.
     bytes: u64,
-    at_once: Semaphore,
-    recent: Mutex<HashMap<PartitionKey, Instant>>,
+    permits: Semaphore,
+    last_reads: Mutex<HashMap<PartitionKey, Instant>>,
 }
 
 impl ReadAhead {
@@ -31,8 +31,8 @@ impl ReadAhead {
     pub(super) fn new(cache_bytes: u64) -> ReadAhead {
         ReadAhead {
             bytes: cache_bytes / 2,
-            at_once: Semaphore::new(TIER_READ_AHEADS_MAX),
-            recent: Mutex::default(),
+            permits: Semaphore::new(TIER_READ_AHEADS_MAX),
+            last_reads: Mutex::default(),
         }
     }
 
@@ -41,13 +41,16 @@ impl ReadAhead {
     /// the share is less than a chunk.
     pub fn permit(&self, key: PartitionKey, now: Instant) -> Option<(SemaphorePermit<'_>, u64)> {
         let bytes = self.share(key, now);
-        let permit = self.at_once.try_acquire().ok()?;
+        let permit = self.permits.try_acquire().ok()?;
         (bytes >= CHUNK_BYTES).then_some((permit, bytes))
     }
 
     fn share(&self, key: PartitionKey, now: Instant) -> u64 {
-        let mut recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
-        recent.retain(|_, read| now.duration_since(*read) < RECENT);
+        let mut recent = self
+            .last_reads
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        recent.retain(|_, read| now.duration_since(*read) < READER_IDLE_TIMEOUT);
         recent.insert(key, now);
         (self.bytes / recent.len() as u64).min(BYTES_MAX)
     }
@@ -68,36 +71,38 @@ mod tests {
 
     #[test]
     fn readers_share_half_of_the_cache() {
-        let ahead = ReadAhead::new(12 * MIB);
+        let read_ahead = ReadAhead::new(12 * MIB);
         let now = Instant::now();
-        let shares: Vec<u64> = (0..4).map(|index| ahead.share(key(index), now)).collect();
+        let shares: Vec<u64> = (0..4)
+            .map(|index| read_ahead.share(key(index), now))
+            .collect();
         assert_eq!(shares, [4 * MIB, 3 * MIB, 2 * MIB, 3 * MIB / 2]);
     }
 
     #[test]
-    fn who_has_stopped_reading_has_no_share() {
-        let ahead = ReadAhead::new(6 * MIB);
+    fn an_idle_reader_has_no_share() {
+        let read_ahead = ReadAhead::new(6 * MIB);
         let now = Instant::now();
-        ahead.share(key(0), now);
-        assert_eq!(ahead.share(key(1), now), 3 * MIB / 2);
-        assert_eq!(ahead.share(key(1), now + RECENT), 3 * MIB);
+        read_ahead.share(key(0), now);
+        assert_eq!(read_ahead.share(key(1), now), 3 * MIB / 2);
+        assert_eq!(read_ahead.share(key(1), now + READER_IDLE_TIMEOUT), 3 * MIB);
     }
 
     #[test]
-    fn nothing_is_read_ahead_that_would_not_stay() {
-        let ahead = ReadAhead::new(4 * MIB);
+    fn no_read_ahead_if_the_share_is_less_than_a_chunk() {
+        let read_ahead = ReadAhead::new(4 * MIB);
         let now = Instant::now();
-        assert!(ahead.permit(key(0), now).is_some());
-        assert!(ahead.permit(key(1), now).is_some());
-        assert!(ahead.permit(key(2), now).is_none());
+        assert!(read_ahead.permit(key(0), now).is_some());
+        assert!(read_ahead.permit(key(1), now).is_some());
+        assert!(read_ahead.permit(key(2), now).is_none());
     }
 
     #[test]
-    fn only_few_are_read_ahead_at_once() {
-        let ahead = ReadAhead::new(1 << 30);
+    fn concurrent_read_aheads_are_limited() {
+        let read_ahead = ReadAhead::new(1 << 30);
         let now = Instant::now();
         let permits: Vec<_> = (0..8)
-            .filter_map(|index| ahead.permit(key(index), now))
+            .filter_map(|index| read_ahead.permit(key(index), now))
             .collect();
         assert_eq!(permits.len(), TIER_READ_AHEADS_MAX);
     }

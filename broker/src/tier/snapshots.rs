@@ -10,14 +10,14 @@ use headwater_tier::bucket::Snapshot;
 /// Maximum delay before a new or changed topic is uploaded, because a restore cannot recover the
 /// data of a topic it does not know. Changes to heads alone are frequent, and wait for
 /// `tier.snapshot_interval`.
-const TOPICS_MS: u64 = 1_000;
+const TOPIC_DELAY_MS: u64 = 1_000;
 
 /// Tracks which metadata has been uploaded.
 #[derive(Default)]
 pub(super) struct Snapshots {
     written: Option<Revision>,
     topics: HashMap<TopicId, Revision>,
-    at_ms: Option<u64>,
+    last_planned_ms: Option<u64>,
     /// The topics of the update in flight, if any.
     running: Option<Vec<TopicId>>,
 }
@@ -37,24 +37,24 @@ impl Snapshots {
         if self.running.is_some() || self.written == Some(revision) {
             return None;
         }
-        let least_ms = match image.topics().all(|topic| self.has(topic)) {
+        let min_interval_ms = match image.topics().all(|topic| self.is_uploaded(topic)) {
             true => interval_ms,
-            false => TOPICS_MS.min(interval_ms),
+            false => TOPIC_DELAY_MS.min(interval_ms),
         };
         if self
-            .at_ms
-            .is_some_and(|at| now_ms.saturating_sub(at) < least_ms)
+            .last_planned_ms
+            .is_some_and(|at| now_ms.saturating_sub(at) < min_interval_ms)
         {
             return None;
         }
-        self.at_ms = Some(now_ms);
+        self.last_planned_ms = Some(now_ms);
         self.topics.retain(|&id, _| image.topic_by_id(id).is_some());
-        let changed = image.topics().filter(|topic| !self.has(topic));
+        let changed = image.topics().filter(|topic| !self.is_uploaded(topic));
         let topics = changed.map(|topic| {
-            let alone = image.with_single_topic(topic.id);
+            let topic_image = image.with_single_topic(topic.id);
             let snapshot = Snapshot {
                 revision: topic.revision.0,
-                image: Bytes::from(alone.encode()),
+                image: Bytes::from(topic_image.encode()),
             };
             (topic.id, snapshot)
         });
@@ -70,7 +70,7 @@ impl Snapshots {
     }
 
     /// Returns whether the bucket has the topic's current revision.
-    fn has(&self, topic: &Topic) -> bool {
+    fn is_uploaded(&self, topic: &Topic) -> bool {
         self.topics.get(&topic.id) == Some(&topic.revision)
     }
 
@@ -81,7 +81,7 @@ impl Snapshots {
     }
 
     /// Records the result of an upload. A failed one is retried.
-    pub(super) fn done(&mut self, update: &Update, success: bool) {
+    pub(super) fn record_result(&mut self, update: &Update, success: bool) {
         self.running = None;
         if success {
             self.written = Some(Revision(update.snapshot.revision));
@@ -148,36 +148,44 @@ mod tests {
     }
 
     #[test]
-    fn a_new_topic_does_not_wait_for_the_interval_and_all_else_does() {
+    fn only_a_new_topic_is_uploaded_before_the_interval() {
         let (mut image, mut snapshots) = (cluster(), Snapshots::default());
         let first = snapshots.plan(&image, INTERVAL_MS, 0).unwrap();
-        snapshots.done(&first, true);
+        snapshots.record_result(&first, true);
 
         create_topic(&mut image, 1);
-        assert!(snapshots.plan(&image, INTERVAL_MS, TOPICS_MS - 1).is_none());
-        let update = snapshots.plan(&image, INTERVAL_MS, TOPICS_MS).unwrap();
+        assert!(
+            snapshots
+                .plan(&image, INTERVAL_MS, TOPIC_DELAY_MS - 1)
+                .is_none()
+        );
+        let update = snapshots.plan(&image, INTERVAL_MS, TOPIC_DELAY_MS).unwrap();
         assert_eq!(update.topics.len(), 1);
-        snapshots.done(&update, true);
+        snapshots.record_result(&update, true);
 
         image
             .apply(&AllocateProducerIds { count: 1 }.into())
             .unwrap();
-        let later = TOPICS_MS + INTERVAL_MS;
+        let later = TOPIC_DELAY_MS + INTERVAL_MS;
         assert!(snapshots.plan(&image, INTERVAL_MS, later - 1).is_none());
         let update = snapshots.plan(&image, INTERVAL_MS, later).unwrap();
         assert!(update.topics.is_empty(), "no topic has changed");
     }
 
     #[test]
-    fn a_topic_that_the_store_did_not_take_is_tried_again_soon() {
+    fn a_failed_topic_upload_is_retried_soon() {
         let (mut image, mut snapshots) = (cluster(), Snapshots::default());
         create_topic(&mut image, 1);
         let update = snapshots.plan(&image, INTERVAL_MS, 0).unwrap();
         assert!(snapshots.is_writing(TopicId(Uuid::from_u128(11))));
-        snapshots.done(&update, false);
+        snapshots.record_result(&update, false);
         assert!(!snapshots.is_writing(TopicId(Uuid::from_u128(11))));
-        assert!(snapshots.plan(&image, INTERVAL_MS, TOPICS_MS - 1).is_none());
-        let again = snapshots.plan(&image, INTERVAL_MS, TOPICS_MS).unwrap();
+        assert!(
+            snapshots
+                .plan(&image, INTERVAL_MS, TOPIC_DELAY_MS - 1)
+                .is_none()
+        );
+        let again = snapshots.plan(&image, INTERVAL_MS, TOPIC_DELAY_MS).unwrap();
         assert_eq!(again.topics.len(), 1);
     }
 }

@@ -6,7 +6,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use headwater_log::PartitionKey;
 use headwater_tier::{Failure, Hold, StoreError, TierError};
 
-use super::store::explained;
+use super::store::with_remedy;
 
 /// Maximum number of partition errors kept for reporting. Further ones are only logged.
 const PARTITION_ERRORS_MAX: usize = 100;
@@ -17,32 +17,36 @@ pub struct TierState(Mutex<Inner>);
 
 #[derive(Default)]
 struct Inner {
-    facts: TierFacts,
+    status: TierStatusSnapshot,
     /// Start of the current failure, per request kind. Success of one kind does not clear another's
     /// failure.
-    failing_since_ms: [Option<i64>; SIDES.len()],
+    failing_since_ms: [Option<i64>; REQUEST_KINDS.len()],
     /// Time of the last request of each kind.
-    asked_ms: [i64; SIDES.len()],
+    last_request_ms: [i64; REQUEST_KINDS.len()],
     /// The store returned a permanent error, so the capability probe must run again.
-    is_doubted: bool,
+    needs_probe: bool,
 }
 
 /// A kind of store request, whose health is tracked separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Side {
+pub enum RequestKind {
     /// Read, stat and list.
     Read = 0,
     /// Write and delete.
     Write = 1,
     /// Multipart upload. Clouds have separate permissions for it, and proxies have size limits.
-    Parts = 2,
+    Multipart = 2,
 }
 
-const SIDES: [Side; 3] = [Side::Read, Side::Write, Side::Parts];
+const REQUEST_KINDS: [RequestKind; 3] = [
+    RequestKind::Read,
+    RequestKind::Write,
+    RequestKind::Multipart,
+];
 
 /// A snapshot of the tier's status.
 #[derive(Clone, Debug, Default)]
-pub struct TierFacts {
+pub struct TierStatusSnapshot {
     /// Time of the last successful request, in milliseconds since the Unix epoch.
     pub last_success_ms: Option<i64>,
     /// Start of the current failure, if requests are failing.
@@ -74,107 +78,111 @@ pub struct TierFacts {
 }
 
 impl TierState {
-    pub fn facts(&self) -> TierFacts {
-        self.lock().facts.clone()
+    pub fn status(&self) -> TierStatusSnapshot {
+        self.lock().status.clone()
     }
 
     /// Records a successful request.
-    pub fn succeeded(&self, side: Side, wall_ms: i64) {
+    pub fn record_success(&self, request_kind: RequestKind, wall_ms: i64) {
         let mut inner = self.lock();
-        inner.asked_ms[side as usize] = wall_ms;
-        inner.facts.last_success_ms = Some(wall_ms);
-        if inner.failing_since_ms[side as usize].take().is_some() {
-            inner.facts.failing_since_ms = inner.failing_since_ms.into_iter().flatten().min();
-            if inner.facts.failing_since_ms.is_none() {
+        inner.last_request_ms[request_kind as usize] = wall_ms;
+        inner.status.last_success_ms = Some(wall_ms);
+        if inner.failing_since_ms[request_kind as usize]
+            .take()
+            .is_some()
+        {
+            inner.status.failing_since_ms = inner.failing_since_ms.into_iter().flatten().min();
+            if inner.status.failing_since_ms.is_none() {
                 tracing::info!("requests to the object store are succeeding again");
             }
         }
     }
 
     /// Records a failed request.
-    pub fn failed(&self, side: Side, error: &StoreError, wall_ms: i64) {
+    pub fn record_failure(&self, request_kind: RequestKind, error: &StoreError, wall_ms: i64) {
         let mut inner = self.lock();
-        inner.asked_ms[side as usize] = wall_ms;
-        inner.is_doubted |= error.is_permanent();
-        if inner.facts.failing_since_ms.is_none() {
+        inner.last_request_ms[request_kind as usize] = wall_ms;
+        inner.needs_probe |= error.is_permanent();
+        if inner.status.failing_since_ms.is_none() {
             tracing::warn!(
                 %error,
                 "requests to the object store are failing; segments stay on the disk"
             );
         }
-        inner.failing_since_ms[side as usize].get_or_insert(wall_ms);
-        inner.facts.failing_since_ms = inner.failing_since_ms.into_iter().flatten().min();
-        inner.facts.last_error = Some((error.to_string(), wall_ms));
+        inner.failing_since_ms[request_kind as usize].get_or_insert(wall_ms);
+        inner.status.failing_since_ms = inner.failing_since_ms.into_iter().flatten().min();
+        inner.status.last_error = Some((error.to_string(), wall_ms));
     }
 
     /// Returns whether store requests are failing.
     pub(super) fn is_failing(&self) -> bool {
-        self.lock().facts.failing_since_ms.is_some()
+        self.lock().status.failing_since_ms.is_some()
     }
 
-    /// Returns a failing request kind that has had no request for `quiet_ms`. Only a probe can show
+    /// Returns a failing request kind that has had no request for `idle_ms`. Only a probe can show
     /// whether it has recovered.
-    pub(super) fn failing_unasked(&self, quiet_ms: i64, wall_ms: i64) -> Option<Side> {
+    pub(super) fn idle_failing_kind(&self, idle_ms: i64, wall_ms: i64) -> Option<RequestKind> {
         let inner = self.lock();
-        SIDES.into_iter().find(|&side| {
-            let quiet = wall_ms.saturating_sub(inner.asked_ms[side as usize]) >= quiet_ms;
-            quiet && inner.failing_since_ms[side as usize].is_some()
+        REQUEST_KINDS.into_iter().find(|&request_kind| {
+            let is_idle =
+                wall_ms.saturating_sub(inner.last_request_ms[request_kind as usize]) >= idle_ms;
+            is_idle && inner.failing_since_ms[request_kind as usize].is_some()
         })
     }
 
     /// Returns whether the capability probe must run again.
-    pub(super) fn is_doubted(&self) -> bool {
-        self.lock().is_doubted
+    pub(super) fn needs_probe(&self) -> bool {
+        self.lock().needs_probe
     }
 
     /// Records the result of a capability probe. After a transient failure, the store's usability
     /// is unknown again.
-    pub(super) fn tried(&self, result: &Result<(), StoreError>) {
-        let lasting = result.as_ref().err().filter(|error| error.is_permanent());
-        let unusable = lasting.map(explained);
+    pub(super) fn record_probe(&self, result: &Result<(), StoreError>) {
+        let permanent = result.as_ref().err().filter(|error| error.is_permanent());
+        let unusable = permanent.map(with_remedy);
         let mut inner = self.lock();
         if let Some(why) = &unusable
-            && inner.facts.unusable.is_none()
+            && inner.status.unusable.is_none()
         {
             tracing::error!(
                 why,
                 "the object store is unusable; nothing is written to the tier"
             );
         }
-        inner.facts.unusable = unusable;
-        inner.is_doubted &= result.is_err();
+        inner.status.unusable = unusable;
+        inner.needs_probe &= result.is_err();
     }
 
     /// Returns whether another cluster, or another process of this one, has taken ownership of the
     /// objects.
-    pub(crate) fn is_given_up(&self) -> bool {
-        let facts = &self.lock().facts;
-        facts.fenced_by.is_some() || facts.superseded
+    pub(crate) fn has_lost_ownership(&self) -> bool {
+        let status = &self.lock().status;
+        status.fenced_by.is_some() || status.superseded
     }
 
     /// Returns whether `error` means that another cluster, or another process of this one, has
     /// taken ownership of the objects. If so, records it: the tier is read-only from then on.
-    pub(super) fn gives_up(&self, error: &TierError) -> bool {
-        let facts = &mut self.lock().facts;
+    pub(super) fn record_ownership_loss(&self, error: &TierError) -> bool {
+        let status = &mut self.lock().status;
         match error {
             TierError::Fenced { by } => {
-                if facts.fenced_by.is_none() {
+                if status.fenced_by.is_none() {
                     tracing::error!(
                         by,
                         "another cluster has adopted this cluster's objects; the tier is read \
                          only"
                     );
-                    facts.fenced_by = Some(by.clone());
+                    status.fenced_by = Some(by.clone());
                 }
                 true
             }
             TierError::Superseded => {
-                if !facts.superseded {
+                if !status.superseded {
                     tracing::error!(
                         "another process of this cluster has taken ownership of its objects; \
                          the tier is read only"
                     );
-                    facts.superseded = true;
+                    status.superseded = true;
                 }
                 true
             }
@@ -184,13 +192,13 @@ impl TierState {
 
     /// Whether another cluster holds this one's objects.
     pub(super) fn is_held(&self) -> bool {
-        !self.lock().facts.holds.is_empty()
+        !self.lock().status.holds.is_empty()
     }
 
     /// Updates the holds on this cluster's objects.
-    pub(super) fn held(&self, holds: Vec<Hold>) {
-        let facts = &mut self.lock().facts;
-        match (facts.holds.first(), holds.first()) {
+    pub(super) fn set_holds(&self, holds: Vec<Hold>) {
+        let status = &mut self.lock().status;
+        match (status.holds.first(), holds.first()) {
             (None, Some(hold)) => tracing::warn!(
                 by = hold.holder,
                 "another cluster was restored from this cluster's objects; nothing is deleted \
@@ -201,34 +209,34 @@ impl TierState {
             }
             _ => {}
         }
-        facts.holds = holds;
+        status.holds = holds;
     }
 
     /// Records why a partition cannot be uploaded. `None` clears the entry.
-    pub(super) fn blocked(&self, key: PartitionKey, why: Option<&Failure>) {
-        let blocked = &mut self.lock().facts.blocked;
-        match why {
+    pub(super) fn set_blocked(&self, key: PartitionKey, failure: Option<&Failure>) {
+        let blocked = &mut self.lock().status.blocked;
+        match failure {
             None => drop(blocked.remove(&key)),
-            Some(why) if blocked.len() < PARTITION_ERRORS_MAX || blocked.contains_key(&key) => {
-                blocked.insert(key, why.clone());
+            Some(failure) if blocked.len() < PARTITION_ERRORS_MAX || blocked.contains_key(&key) => {
+                blocked.insert(key, failure.clone());
             }
             Some(_) => {}
         }
     }
 
     /// Updates the upload backlog.
-    pub(super) fn backlog(&self, bytes: u64, segments: u64, since_ms: Option<i64>) {
-        let facts = &mut self.lock().facts;
-        facts.backlog_bytes = bytes;
-        facts.backlog_segments = segments;
-        facts.backlog_since_ms = since_ms;
+    pub(super) fn set_backlog(&self, bytes: u64, segments: u64, since_ms: Option<i64>) {
+        let status = &mut self.lock().status;
+        status.backlog_bytes = bytes;
+        status.backlog_segments = segments;
+        status.backlog_since_ms = since_ms;
     }
 
     /// Updates the number of objects awaiting deletion, and the uploads in flight.
-    pub(super) fn under_way(&self, garbage: u64, uploading: BTreeMap<PartitionKey, usize>) {
-        let facts = &mut self.lock().facts;
-        facts.garbage_objects = garbage;
-        facts.uploading = uploading;
+    pub(super) fn set_pending(&self, garbage: u64, uploading: BTreeMap<PartitionKey, usize>) {
+        let status = &mut self.lock().status;
+        status.garbage_objects = garbage;
+        status.uploading = uploading;
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {

@@ -15,15 +15,15 @@ mod disk;
 mod metered;
 mod metrics;
 mod probe;
+mod reloading;
 mod remedy;
-mod renewed;
 #[cfg(test)]
 mod tests;
 mod url;
 
 pub use metrics::StoreMetrics;
-pub use probe::{probe, probe_parts};
-pub use remedy::explained;
+pub use probe::{probe, probe_multipart};
+pub use remedy::with_remedy;
 pub use url::redacted;
 
 use std::path::{Path, PathBuf};
@@ -35,8 +35,8 @@ use opendal::layers::{RetryLayer, TimeoutLayer};
 use opendal::{Operator, services};
 
 use credentials::Credentials;
-use metered::Metered;
-use renewed::Renewed;
+use metered::MeteredStore;
+use reloading::ReloadingStore;
 use url::StoreUrl;
 
 /// Part size of a multipart upload: the minimum that S3 and Google accept. With at most 10,000
@@ -101,9 +101,13 @@ pub fn open(
     options: &StoreOptions,
     metrics: &StoreMetrics,
 ) -> anyhow::Result<Arc<dyn Store>> {
-    let place = StoreUrl::parse(url)?;
-    let store = Renewed::new(place, credentials_dir, data_dir, options, metrics);
-    Ok(Arc::new(Metered::new(Arc::new(store), options, metrics)))
+    let store_url = StoreUrl::parse(url)?;
+    let store = ReloadingStore::new(store_url, credentials_dir, data_dir, options, metrics);
+    Ok(Arc::new(MeteredStore::new(
+        Arc::new(store),
+        options,
+        metrics,
+    )))
 }
 
 /// Validates a store URL.
@@ -146,14 +150,14 @@ pub fn shares_disk(url: &str, data_dir: &Path) -> bool {
 
 /// Builds an opendal operator for the store, with timeout and retry layers.
 fn operator(
-    place: &StoreUrl,
+    url: &StoreUrl,
     credentials: Option<&Credentials>,
     options: &StoreOptions,
     metrics: &StoreMetrics,
 ) -> anyhow::Result<Operator> {
-    let operator = match place {
+    let operator = match url {
         StoreUrl::Fs { .. } | StoreUrl::Memory => Operator::new(services::Memory::default())?,
-        _ => clouds::operator(place, credentials)?,
+        _ => clouds::operator(url, credentials)?,
     };
     let retries = metrics.retries.clone();
     Ok(operator

@@ -15,9 +15,9 @@ use super::*;
 
 /// Denies everything on the resources whose names start with one of these prefixes.
 #[derive(Clone, Default)]
-struct Denied(Arc<Mutex<Vec<&'static str>>>);
+struct DenyPrefixes(Arc<Mutex<Vec<&'static str>>>);
 
-impl Authorizer for Denied {
+impl Authorizer for DenyPrefixes {
     fn allows(&self, _: &Principal, _: Action, resource: Resource<'_>) -> bool {
         let resource = resource.to_string();
         !self.0.lock().iter().any(|name| resource.starts_with(name))
@@ -27,11 +27,11 @@ impl Authorizer for Denied {
 /// Starts a broker with topic `t` and the groups `a`, `g` and `z`, which have offsets in it, and
 /// then denies `resources`.
 async fn denying(resources: &[&'static str]) -> Harness {
-    let (dir, denied) = (tempfile::tempdir().unwrap(), Denied::default());
+    let (dir, denied) = (tempfile::tempdir().unwrap(), DenyPrefixes::default());
     let settings = [("listen.kafka", "127.0.0.1:0"), ("tier.url", "fs:")];
     let settings = broker_settings(dir.path(), &settings).unwrap();
     let broker = headwater_broker::start_with_authorizer(settings, Box::new(denied.clone()));
-    let mut harness = Harness::of(dir, broker.await.unwrap()).await;
+    let mut harness = Harness::connect(dir, broker.await.unwrap()).await;
     harness.create("t", 1).await;
     let mut groups = GroupServiceClient::new(harness.channel.clone());
     for group in ["a", "g", "z"] {
@@ -53,7 +53,7 @@ fn commit(group: &str) -> v1::CommitOffsetsRequest {
 }
 
 /// Calls a method, and returns its response messages and status as text.
-async fn answers(harness: &Harness, method: &str, requests: Vec<Vec<u8>>) -> String {
+async fn call_raw(harness: &Harness, method: &str, requests: Vec<Vec<u8>>) -> String {
     use http_body_util::BodyExt as _;
     use tower::ServiceExt as _;
     let framed = requests
@@ -83,7 +83,7 @@ async fn answers(harness: &Harness, method: &str, requests: Vec<Vec<u8>>) -> Str
 }
 
 #[tokio::test]
-async fn every_grpc_method_asks() {
+async fn every_grpc_method_is_authorized() {
     let harness = denying(&[""]).await;
     let topic = || {
         message!(Topic {
@@ -141,7 +141,7 @@ async fn every_grpc_method_asks() {
         "TopicService/ListOffsets" message!(ListOffsetsRequest { topic: "t", partitions: [message!(ListOffsetsPartition { position: earliest() })] });
         "TopicService/DeleteRecords" message!(DeleteRecordsRequest { topic: "t", partitions: [message!(DeleteRecordsPartition {})] });
     };
-    let sent = v1::ProduceStreamBatch {
+    let stream_batch = v1::ProduceStreamBatch {
         topic: "t".into(),
         ..super::produce::streamed(0, &["x"])
     };
@@ -150,19 +150,22 @@ async fn every_grpc_method_asks() {
         "ProducerService/ProduceStream",
         vec![
             opened,
-            stream(v1::produce_stream_request::Message::Batch(sent)),
+            stream(v1::produce_stream_request::Message::Batch(stream_batch)),
         ],
     ));
 
     let mut called = BTreeSet::new();
     for (method, requests) in calls {
-        let answers = answers(&harness, method, requests).await;
-        assert!(answers.contains("anonymous may not"), "{method}: {answers}");
+        let responses = call_raw(&harness, method, requests).await;
+        assert!(
+            responses.contains("anonymous may not"),
+            "{method}: {responses}"
+        );
         called.insert(method.to_owned());
     }
     for list in ["GroupService/ListGroups", "TopicService/ListTopics"] {
-        let answers = answers(&harness, list, vec![Vec::new()]).await;
-        assert_eq!(answers.trim_matches(['\0', ' ']), "", "{list}");
+        let responses = call_raw(&harness, list, vec![Vec::new()]).await;
+        assert_eq!(responses.trim_matches(['\0', ' ']), "", "{list}");
         called.insert(list.to_owned());
     }
     assert_eq!(called, public_methods());
@@ -181,7 +184,7 @@ fn public_methods() -> BTreeSet<String> {
 }
 
 #[tokio::test]
-async fn kafka_clients_get_the_code_of_the_resource_that_is_denied() {
+async fn kafka_clients_get_the_error_code_of_the_denied_resource() {
     const TOPIC: i16 = 29;
     const GROUP: i16 = 30;
     const CLUSTER: i16 = 31;
@@ -201,24 +204,24 @@ async fn kafka_clients_get_the_code_of_the_resource_that_is_denied() {
         .with_partitions(vec![Default::default()]);
     let fetch = kafka::FetchRequest::default().with_topics(vec![topic]);
     assert_eq!(
-        client.ask(12, &fetch).await.responses[0].partitions[0].error_code,
+        client.call(12, &fetch).await.responses[0].partitions[0].error_code,
         TOPIC
     );
     let delete = kafka::DeleteTopicsRequest::default().with_topic_names(vec![topic_name("t")]);
-    assert_eq!(client.ask(5, &delete).await.responses[0].error_code, TOPIC);
+    assert_eq!(client.call(5, &delete).await.responses[0].error_code, TOPIC);
 
     let group = || kafka::GroupId("g".into());
     let find = kafka::FindCoordinatorRequest::default().with_key("g".into());
-    assert_eq!(client.ask(3, &find).await.error_code, GROUP);
+    assert_eq!(client.call(3, &find).await.error_code, GROUP);
     let offsets = kafka::OffsetFetchRequest::default().with_group_id(group());
-    assert_eq!(client.ask(7, &offsets).await.error_code, GROUP);
+    assert_eq!(client.call(7, &offsets).await.error_code, GROUP);
     let heartbeat = kafka::HeartbeatRequest::default()
         .with_group_id(group())
         .with_member_id("m".into());
-    assert_eq!(client.ask(4, &heartbeat).await.error_code, GROUP);
+    assert_eq!(client.call(4, &heartbeat).await.error_code, GROUP);
     assert_eq!(
         client
-            .ask(4, &kafka::ListGroupsRequest::default())
+            .call(4, &kafka::ListGroupsRequest::default())
             .await
             .groups,
         []
@@ -226,24 +229,24 @@ async fn kafka_clients_get_the_code_of_the_resource_that_is_denied() {
 
     assert_eq!(
         client
-            .ask(0, &kafka::DescribeClusterRequest::default())
+            .call(0, &kafka::DescribeClusterRequest::default())
             .await
             .error_code,
         CLUSTER
     );
     assert_eq!(
         client
-            .ask(4, &kafka::DescribeLogDirsRequest::default())
+            .call(4, &kafka::DescribeLogDirsRequest::default())
             .await
             .error_code,
         CLUSTER
     );
-    let identify = kafka::InitProducerIdRequest::default().with_transactional_id(None);
-    assert_eq!(client.ask(4, &identify).await.error_code, CLUSTER);
+    let init_producer = kafka::InitProducerIdRequest::default().with_transactional_id(None);
+    assert_eq!(client.call(4, &init_producer).await.error_code, CLUSTER);
 }
 
 #[tokio::test]
-async fn a_group_shows_nothing_of_a_denied_topic() {
+async fn a_group_description_omits_denied_topics() {
     let harness = denying(&["topic"]).await;
     let mut groups = GroupServiceClient::new(harness.channel.clone());
     let group = groups
@@ -257,7 +260,7 @@ async fn a_group_shows_nothing_of_a_denied_topic() {
 }
 
 #[tokio::test]
-async fn a_page_of_groups_goes_on_behind_those_that_are_denied() {
+async fn a_page_of_groups_skips_denied_groups() {
     let harness = denying(&["group default/a", "group default/g"]).await;
     let mut groups = GroupServiceClient::new(harness.channel.clone());
     let page = groups

@@ -33,7 +33,7 @@ async fn check_produce(
     );
 }
 
-fn to(topic: &str, partition: i32) -> ProduceRequest {
+fn request_to(topic: &str, partition: i32) -> ProduceRequest {
     ProduceRequest {
         topic: topic.to_owned(),
         partition: Some(partition),
@@ -46,23 +46,37 @@ fn encoded(bytes: impl Into<Bytes>) -> ProduceRequest {
     ProduceRequest {
         records: Vec::new(),
         batch: bytes.into(),
-        ..to("t", 0)
+        ..request_to("t", 0)
     }
 }
 
 #[tokio::test]
-async fn produce_requests_that_cannot_be_are_refused_by_field_limit_and_remedy() {
+async fn invalid_produce_requests_are_rejected_with_field_limit_and_remedy() {
     let mut harness = Harness::start().await;
     harness.create("t", 2).await;
     let h = &mut harness;
     let invalid = Code::InvalidArgument;
-    check_produce(h, to("", 0), invalid, "INVALID_NAME", "empty").await;
-    check_produce(h, to("a b", 0), invalid, "INVALID_NAME", "topic").await;
-    check_produce(h, to("UPPER/t", 0), invalid, "INVALID_NAME", "namespace").await;
-    check_produce(h, to(&"n".repeat(300), 0), invalid, "INVALID_NAME", "249").await;
+    check_produce(h, request_to("", 0), invalid, "INVALID_NAME", "empty").await;
+    check_produce(h, request_to("a b", 0), invalid, "INVALID_NAME", "topic").await;
     check_produce(
         h,
-        to("tt", 0),
+        request_to("UPPER/t", 0),
+        invalid,
+        "INVALID_NAME",
+        "namespace",
+    )
+    .await;
+    check_produce(
+        h,
+        request_to(&"n".repeat(300), 0),
+        invalid,
+        "INVALID_NAME",
+        "249",
+    )
+    .await;
+    check_produce(
+        h,
+        request_to("tt", 0),
         Code::NotFound,
         "TOPIC_NOT_FOUND",
         "did you mean default/t",
@@ -70,42 +84,49 @@ async fn produce_requests_that_cannot_be_are_refused_by_field_limit_and_remedy()
     .await;
     check_produce(
         h,
-        to("t", 2),
+        request_to("t", 2),
         Code::NotFound,
         "PARTITION_NOT_FOUND",
         "0 to 1",
     )
     .await;
-    check_produce(h, to("t", -1), Code::NotFound, "PARTITION_NOT_FOUND", "-1").await;
+    check_produce(
+        h,
+        request_to("t", -1),
+        Code::NotFound,
+        "PARTITION_NOT_FOUND",
+        "-1",
+    )
+    .await;
     let request = ProduceRequest {
         records: Vec::new(),
-        ..to("t", 0)
+        ..request_to("t", 0)
     };
     check_produce(h, request, invalid, "INVALID_FIELD", "records").await;
     let request = ProduceRequest {
         acks: 9,
-        ..to("t", 0)
+        ..request_to("t", 0)
     };
     check_produce(h, request, invalid, "INVALID_FIELD", "acks").await;
     let request = ProduceRequest {
         compression: 9,
-        ..to("t", 0)
+        ..request_to("t", 0)
     };
     check_produce(h, request, invalid, "INVALID_FIELD", "compression").await;
     let request = ProduceRequest {
         expected_offset: Some(-1),
-        ..to("t", 0)
+        ..request_to("t", 0)
     };
     check_produce(h, request, invalid, "INVALID_FIELD", "expected_offset").await;
     let request = ProduceRequest {
         partition: None,
         expected_offset: Some(0),
-        ..to("t", 0)
+        ..request_to("t", 0)
     };
     check_produce(h, request, invalid, "INVALID_FIELD", "partition").await;
     let request = ProduceRequest {
         base_sequence: Some(0),
-        ..to("t", 0)
+        ..request_to("t", 0)
     };
     check_produce(h, request, invalid, "INVALID_FIELD", "base_sequence").await;
     let producer = Some(v1::Producer {
@@ -115,10 +136,10 @@ async fn produce_requests_that_cannot_be_are_refused_by_field_limit_and_remedy()
     let request = ProduceRequest {
         producer,
         base_sequence: Some(0),
-        ..to("t", 0)
+        ..request_to("t", 0)
     };
     check_produce(h, request, invalid, "INVALID_FIELD", "InitProducer").await;
-    let mut request = to("t", 0);
+    let mut request = request_to("t", 0);
     request.records[0].timestamp_ms = Some(-5);
     check_produce(
         h,
@@ -128,30 +149,30 @@ async fn produce_requests_that_cannot_be_are_refused_by_field_limit_and_remedy()
         "records[0].timestamp_ms",
     )
     .await;
-    let mut request = to("t", 0);
+    let mut request = request_to("t", 0);
     request.records[0].timestamp_ms = Some(i64::MAX);
     check_produce(h, request, invalid, "TIMESTAMP_AHEAD", "clock").await;
-    let mut request = to("t", 0);
+    let mut request = request_to("t", 0);
     request.records[0].headers = vec![v1::Header::default(); 1_001];
     check_produce(h, request, invalid, "INVALID_FIELD", "1000").await;
-    let mut request = to("t", 0);
+    let mut request = request_to("t", 0);
     request.records = vec![v1::Record::default(); 100_001];
     check_produce(h, request, invalid, "INVALID_FIELD", "100000").await;
     let request = ProduceRequest {
         batch: Bytes::from_static(b"x"),
-        ..to("t", 0)
+        ..request_to("t", 0)
     };
     check_produce(h, request, invalid, "INVALID_FIELD", "either").await;
     assert_eq!(h.values("t", 0).await, Vec::<String>::new());
 }
 
 #[tokio::test]
-async fn corrupt_batches_are_refused_and_nothing_of_them_is_stored() {
+async fn corrupt_batches_are_rejected_and_not_stored() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
-    let whole = batch(&["some", "records"]).bytes().to_vec();
-    for position in 0..whole.len() {
-        let mut flipped = whole.clone();
+    let intact = batch(&["some", "records"]).bytes().to_vec();
+    for position in 0..intact.len() {
+        let mut flipped = intact.clone();
         flipped[position] ^= 0x10;
         let result = harness.producer.produce(encoded(flipped)).await;
         // The broker writes the base offset and leader epoch, which are outside the checksum.
@@ -166,9 +187,9 @@ async fn corrupt_batches_are_refused_and_nothing_of_them_is_stored() {
         );
     }
     let stored = harness.values("t", 0).await.len();
-    for cut in [1, 16, 60, 61, whole.len() - 1] {
+    for length in [1, 16, 60, 61, intact.len() - 1] {
         let h = &mut harness;
-        let bytes = whole[..cut].to_vec();
+        let bytes = intact[..length].to_vec();
         check_produce(
             h,
             encoded(bytes),
@@ -178,7 +199,7 @@ async fn corrupt_batches_are_refused_and_nothing_of_them_is_stored() {
         )
         .await;
     }
-    let twice = [whole.clone(), whole].concat();
+    let twice = [intact.clone(), intact].concat();
     let h = &mut harness;
     check_produce(
         h,
@@ -192,7 +213,7 @@ async fn corrupt_batches_are_refused_and_nothing_of_them_is_stored() {
 }
 
 #[tokio::test]
-async fn batches_beyond_the_topics_limit_name_it() {
+async fn an_oversized_batch_is_rejected_with_the_topics_limit() {
     let mut harness = Harness::start().await;
     let config = v1::TopicConfig {
         message_bytes_max: Some(2_048),
@@ -206,16 +227,16 @@ async fn batches_beyond_the_topics_limit_name_it() {
     check_produce(h, request, invalid, "RECORD_TOO_LARGE", "2048").await;
     let request = ProduceRequest {
         records: vec![record(&big)],
-        ..to("t", 0)
+        ..request_to("t", 0)
     };
     check_produce(h, request, invalid, "RECORD_TOO_LARGE", "message_bytes_max").await;
 }
 
 #[tokio::test]
-async fn producers_that_break_their_sequence_are_told_which_one_is_expected() {
+async fn sequence_errors_name_the_expected_sequence() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
-    let of = |id, epoch, base_sequence, value: &'static str| {
+    let request = |id, epoch, base_sequence, value: &'static str| {
         let identity = ProducerIdentity {
             id,
             epoch,
@@ -234,24 +255,45 @@ async fn producers_that_break_their_sequence_are_told_which_one_is_expected() {
     };
     let h = &mut harness;
     let failed = Code::FailedPrecondition;
-    check_produce(h, of(7, 0, 3, "a"), failed, "UNKNOWN_PRODUCER", "producer").await;
-    h.producer.produce(of(7, 0, 0, "a")).await.unwrap();
     check_produce(
         h,
-        of(7, 0, 5, "b"),
+        request(7, 0, 3, "a"),
+        failed,
+        "UNKNOWN_PRODUCER",
+        "producer",
+    )
+    .await;
+    h.producer.produce(request(7, 0, 0, "a")).await.unwrap();
+    check_produce(
+        h,
+        request(7, 0, 5, "b"),
         failed,
         "OUT_OF_ORDER_SEQUENCE",
         "expected 1",
     )
     .await;
-    check_produce(h, of(7, 0, 0, "z"), failed, "SEQUENCE_REUSED", "sequence 0").await;
-    h.producer.produce(of(7, 1, 0, "c")).await.unwrap();
-    check_produce(h, of(7, 0, 1, "d"), failed, "FENCED", "current one is 1").await;
+    check_produce(
+        h,
+        request(7, 0, 0, "z"),
+        failed,
+        "SEQUENCE_REUSED",
+        "sequence 0",
+    )
+    .await;
+    h.producer.produce(request(7, 1, 0, "c")).await.unwrap();
+    check_produce(
+        h,
+        request(7, 0, 1, "d"),
+        failed,
+        "FENCED",
+        "current one is 1",
+    )
+    .await;
     assert_eq!(h.values("t", 0).await, ["a", "c"]);
 }
 
 #[tokio::test]
-async fn positions_and_epochs_out_of_range_are_errors_of_their_entry_alone() {
+async fn an_invalid_position_or_epoch_fails_only_its_entry() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     harness.produce("t", 0, &["a", "b"]).await;
@@ -309,7 +351,7 @@ async fn positions_and_epochs_out_of_range_are_errors_of_their_entry_alone() {
 }
 
 #[tokio::test]
-async fn requests_with_too_many_or_no_entries_are_refused_whole() {
+async fn requests_with_too_many_or_no_entries_are_rejected_entirely() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let status = harness
@@ -335,7 +377,7 @@ async fn requests_with_too_many_or_no_entries_are_refused_whole() {
 }
 
 #[tokio::test]
-async fn topics_that_cannot_be_are_refused_with_the_field() {
+async fn invalid_topics_are_rejected_with_the_field() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let config = v1::TopicConfig::default;
@@ -436,7 +478,7 @@ async fn a_produce_stream_that_breaks_the_protocol_ends_with_the_reason() {
     let mut harness = Harness::start_with(&[("limits.produce_stream_credit_bytes", "64KiB")]).await;
     harness.create("t", 1).await;
     let open = ClientMessage::Open(v1::ProduceStreamOpen::default());
-    let one = |bytes: usize| {
+    let batch_of = |bytes: usize| {
         ClientMessage::Batch(v1::ProduceStreamBatch {
             topic: "t".to_owned(),
             batch: batch(&[&"x".repeat(bytes)]).bytes().clone(),
@@ -444,10 +486,10 @@ async fn a_produce_stream_that_breaks_the_protocol_ends_with_the_reason() {
         })
     };
     let cases = [
-        (vec![one(1)], "INVALID_FIELD"),
+        (vec![batch_of(1)], "INVALID_FIELD"),
         (vec![open.clone(), open.clone()], "INVALID_FIELD"),
         (
-            vec![open, one(40_000), one(40_000), one(40_000)],
+            vec![open, batch_of(40_000), batch_of(40_000), batch_of(40_000)],
             "CREDIT_EXCEEDED",
         ),
     ];
@@ -458,14 +500,14 @@ async fn a_produce_stream_that_breaks_the_protocol_ends_with_the_reason() {
                 message: Some(message),
             });
         let stream = tokio_stream::iter(requests.collect::<Vec<_>>());
-        let mut answers = harness
+        let mut responses = harness
             .producer
             .produce_stream(stream)
             .await
             .unwrap()
             .into_inner();
         let status = loop {
-            match answers.next().await {
+            match responses.next().await {
                 Some(Ok(_)) => {}
                 Some(Err(status)) => break status,
                 None => panic!("{expected}: the stream ended without it"),
@@ -476,7 +518,7 @@ async fn a_produce_stream_that_breaks_the_protocol_ends_with_the_reason() {
 }
 
 #[tokio::test]
-async fn a_request_larger_than_any_batch_is_refused_before_it_is_held() {
+async fn a_request_larger_than_any_batch_is_rejected_before_it_is_buffered() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let request = encoded(vec![0; 17 << 20]);
@@ -489,10 +531,10 @@ async fn a_request_larger_than_any_batch_is_refused_before_it_is_held() {
 }
 
 #[tokio::test]
-async fn oversized_metadata_ends_its_call_and_not_the_broker() {
+async fn oversized_metadata_fails_only_its_call() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
-    let mut request = tonic::Request::new(to("t", 0));
+    let mut request = tonic::Request::new(request_to("t", 0));
     request
         .metadata_mut()
         .insert("x-large", "v".repeat(1 << 20).parse().unwrap());
@@ -511,7 +553,7 @@ async fn oversized_metadata_ends_its_call_and_not_the_broker() {
 }
 
 #[tokio::test]
-async fn half_open_and_silent_streams_hold_up_nobody() {
+async fn half_open_and_idle_streams_block_no_other_client() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let mut silent = Vec::new();
@@ -530,7 +572,7 @@ async fn half_open_and_silent_streams_hold_up_nobody() {
 }
 
 #[tokio::test]
-async fn a_reader_that_does_not_read_holds_up_nobody() {
+async fn a_stalled_reader_blocks_no_other_client() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let value = "v".repeat(200_000);
@@ -563,7 +605,7 @@ async fn a_reader_that_does_not_read_holds_up_nobody() {
 }
 
 #[tokio::test]
-async fn connections_beyond_the_limit_are_closed_and_the_rest_work_on() {
+async fn connections_beyond_the_limit_are_closed_and_the_rest_keep_working() {
     let mut harness = Harness::start_with(&[("limits.connections_max", "20")]).await;
     harness.create("t", 1).await;
     let address = harness.broker.client_address();

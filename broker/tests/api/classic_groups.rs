@@ -47,16 +47,16 @@ fn rejoin(joined: &Joined) -> Join {
 
 /// Calls the facade for one group, as the Kafka listener does.
 #[derive(Clone)]
-struct Listener {
+struct GroupClient {
     broker: Arc<Broker>,
     principal: Principal,
     group: GroupKey,
 }
 
-impl Listener {
-    fn of(harness: &Harness) -> Listener {
+impl GroupClient {
+    fn of(harness: &Harness) -> GroupClient {
         let broker = harness.broker.facade().clone();
-        Listener {
+        GroupClient {
             group: broker.group_key("", "billing").unwrap(),
             principal: Principal::anonymous(),
             broker,
@@ -89,7 +89,7 @@ impl Listener {
         synced.await.unwrap().assignment
     }
 
-    async fn beat(&self, joined: &Joined) -> Result<(), Reason> {
+    async fn heartbeat(&self, joined: &Joined) -> Result<(), Reason> {
         let beat = self
             .broker
             .heartbeat_classic(&self.principal, &self.group, caller(joined));
@@ -113,30 +113,30 @@ fn caller(joined: &Joined) -> Caller {
 }
 
 #[tokio::test]
-async fn kafkas_clients_share_partitions_and_go_on_after_a_restart() {
-    let at_once = ("groups.first_rebalance_delay", "0s");
-    let mut harness = Harness::start_with(&[at_once]).await;
+async fn classic_members_share_partitions_and_continue_after_a_restart() {
+    let no_delay = ("groups.first_rebalance_delay", "0s");
+    let mut harness = Harness::start_with(&[no_delay]).await;
     harness.create("orders", 2).await;
     harness.produce("orders", 1, &["a", "b", "c"]).await;
-    let listener = Listener::of(&harness);
+    let client = GroupClient::of(&harness);
 
-    let alone = listener.join(join("first")).await;
-    let (one, two) = (listener.partition(0), listener.partition(1));
+    let alone = client.join(join("first")).await;
+    let (one, two) = (client.partition(0), client.partition(1));
     assert_eq!(
-        listener.sync(&alone, vec![(&alone, one)]).await,
+        client.sync(&alone, vec![(&alone, one)]).await,
         "partition 0"
     );
 
     // The second member waits until the first has rejoined, and then for the first to assign the
     // partitions.
-    let second = listener.clone();
+    let second = client.clone();
     let second = tokio::spawn(async move {
         let joined = second.join(join("second")).await;
         let assignment = second.sync(&joined, Vec::new()).await;
         (joined, assignment)
     });
-    while listener.beat(&alone).await != Err(Reason::RebalanceInProgress) {}
-    let leader = listener.join(rejoin(&alone)).await;
+    while client.heartbeat(&alone).await != Err(Reason::RebalanceInProgress) {}
+    let leader = client.join(rejoin(&alone)).await;
     let other = leader
         .members
         .iter()
@@ -145,7 +145,7 @@ async fn kafkas_clients_share_partitions_and_go_on_after_a_restart() {
         member: other.expect("two have joined").id.clone(),
         ..leader.clone()
     };
-    listener
+    client
         .sync(&leader, vec![(&leader, one), (&other, two)])
         .await;
     let (other, assignment) = second.await.unwrap();
@@ -157,7 +157,7 @@ async fn kafkas_clients_share_partitions_and_go_on_after_a_restart() {
         metadata: "of mine".into(),
         sentinel: None,
     };
-    let (broker, principal, group) = (&listener.broker, &listener.principal, &listener.group);
+    let (broker, principal, group) = (&client.broker, &client.principal, &client.group);
     let offsets = vec![(two, committed.clone())];
     let results = broker.commit_classic(principal, group, caller(&other), offsets);
     assert_eq!(results.await.unwrap(), [Ok(())]);
@@ -170,20 +170,20 @@ async fn kafkas_clients_share_partitions_and_go_on_after_a_restart() {
         ]
     );
     let view = broker.group(principal, group).await.unwrap();
-    let place = view
+    let entry = view
         .partitions
         .iter()
-        .find(|place| place.partition == 1)
+        .find(|entry| entry.partition == 1)
         .unwrap();
-    assert_eq!(place.member.as_ref(), Some(&other.member));
-    assert_eq!(place.lag.as_ref().unwrap().records, Some(1));
+    assert_eq!(entry.member.as_ref(), Some(&other.member));
+    assert_eq!(entry.lag.as_ref().unwrap().records, Some(1));
 
-    drop(listener);
-    let harness = harness.restart(&[at_once]).await;
-    let listener = Listener::of(&harness);
-    listener.beat(&leader).await.unwrap();
-    listener.beat(&other).await.unwrap();
-    let (broker, principal) = (&listener.broker, &listener.principal);
+    drop(client);
+    let harness = harness.restart(&[no_delay]).await;
+    let client = GroupClient::of(&harness);
+    client.heartbeat(&leader).await.unwrap();
+    client.heartbeat(&other).await.unwrap();
+    let (broker, principal) = (&client.broker, &client.principal);
     let groups = broker.list_groups(principal, None, None, 10).await.unwrap();
     let summary = &groups[0].summary;
     assert_eq!(
@@ -193,66 +193,66 @@ async fn kafkas_clients_share_partitions_and_go_on_after_a_restart() {
 }
 
 #[tokio::test]
-async fn nobody_waits_for_a_client_that_has_gone() {
+async fn a_rebalance_does_not_wait_for_a_disconnected_client() {
     let mut harness = Harness::start_with(&[("groups.first_rebalance_delay", "0s")]).await;
     harness.create("orders", 2).await;
-    let listener = Listener::of(&harness);
-    let alone = listener.join(join("first")).await;
-    let gone = listener.clone();
+    let client = GroupClient::of(&harness);
+    let alone = client.join(join("first")).await;
+    let disconnected = client.clone();
     let join_briefly = Join {
         session_timeout_ms: 1_000,
         ..join("gone")
     };
-    let gone = tokio::spawn(async move { gone.join(join_briefly).await });
-    listener.sync(&alone, Vec::new()).await;
-    while listener.beat(&alone).await != Err(Reason::RebalanceInProgress) {}
-    gone.abort();
+    let disconnected = tokio::spawn(async move { disconnected.join(join_briefly).await });
+    client.sync(&alone, Vec::new()).await;
+    while client.heartbeat(&alone).await != Err(Reason::RebalanceInProgress) {}
+    disconnected.abort();
     // The coordinator needs a moment to notice that the other member is gone.
-    let mut leader = listener.join(rejoin(&alone)).await;
+    let mut leader = client.join(rejoin(&alone)).await;
     while leader.members.len() > 1 {
-        listener.sync(&leader, Vec::new()).await;
-        leader = listener.join(rejoin(&leader)).await;
+        client.sync(&leader, Vec::new()).await;
+        leader = client.join(rejoin(&leader)).await;
     }
 }
 
 #[tokio::test]
-async fn a_broker_that_stops_does_not_wait_for_members() {
+async fn a_stopping_broker_does_not_wait_for_members() {
     let mut harness = Harness::start().await;
     harness.create("orders", 2).await;
-    let listener = Listener::of(&harness);
+    let client = GroupClient::of(&harness);
     let (broker, principal, group) = (
-        listener.broker.clone(),
-        listener.principal.clone(),
-        listener.group.clone(),
+        client.broker.clone(),
+        client.principal.clone(),
+        client.group.clone(),
     );
-    let waits = tokio::spawn(async move {
+    let pending_join = tokio::spawn(async move {
         let joined = broker.join_classic(&principal, &group, join("first"));
         joined.await.map_err(|error| error.reason())
     });
-    let is_there = || async {
-        let group = listener
+    let has_member = || async {
+        let group = client
             .broker
-            .describe_group(&listener.principal, &listener.group);
+            .describe_group(&client.principal, &client.group);
         group.await.is_ok_and(|group| !group.members.is_empty())
     };
-    while !is_there().await {
+    while !has_member().await {
         tokio::task::yield_now().await;
     }
-    drop(listener);
+    drop(client);
     harness.broker.stop().await.unwrap();
-    assert_eq!(waits.await.unwrap(), Err(Reason::Draining));
+    assert_eq!(pending_join.await.unwrap(), Err(Reason::Draining));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_largest_assignment_is_forwarded_to_the_coordinator_and_back() {
-    let brokers = super::door::three().await;
-    let mut listeners: Vec<_> = brokers.iter().map(Listener::of).collect();
+    let brokers = super::proxy::three_brokers().await;
+    let mut listeners: Vec<_> = brokers.iter().map(GroupClient::of).collect();
     let joined = listeners[0].join(join("large")).await;
     listeners.retain(|it| {
         let coordinator = it.broker.coordinator_of(&it.group);
         coordinator != Some(it.broker.id())
     });
-    let Listener {
+    let GroupClient {
         broker,
         principal,
         group,

@@ -77,29 +77,33 @@ async fn start_one(
 
 /// Starts a new broker that joins the cluster at `first`.
 pub(super) async fn join(first: &str, name: &str) -> Harness {
-    start_one(empty(), name, ("false", "127.0.0.1:0", first), &[]).await
+    start_one(empty_dir(), name, ("false", "127.0.0.1:0", first), &[]).await
 }
 
-pub(super) fn empty() -> TempDir {
+pub(super) fn empty_dir() -> TempDir {
     tempfile::tempdir().unwrap()
 }
 
 /// Waits until all partitions of a topic satisfy `condition`.
-pub(super) async fn wait(harness: &Harness, topic: &str, is_so: impl Fn(&Partition) -> bool) {
+pub(super) async fn wait_for_partitions(
+    harness: &Harness,
+    topic: &str,
+    condition: impl Fn(&Partition) -> bool,
+) {
     let broker = harness.broker.facade();
     let name = broker.topic_name("topic", topic).unwrap();
     let mut topology = broker.watch_topology();
-    let all_are = || {
+    let all_match = || {
         let image = broker.image();
         let topic = image.topic(&name);
-        topic.is_some_and(|topic| topic.partitions.iter().all(&is_so))
+        topic.is_some_and(|topic| topic.partitions.iter().all(&condition))
     };
-    while !all_are() {
+    while !all_match() {
         topology.changed().await.unwrap();
     }
 }
 
-pub(super) fn own(harness: &Harness) -> BrokerId {
+pub(super) fn broker_id(harness: &Harness) -> BrokerId {
     harness.broker.facade().id()
 }
 
@@ -114,7 +118,9 @@ pub(super) async fn values(brokers: &mut [Harness], topic: &str, partitions: i32
             });
             let metadata = metadata.await.unwrap().into_inner().metadata.unwrap();
             let leader = metadata.topics[0].partitions[partition as usize].leader as u32;
-            let leader = brokers.iter_mut().find(|broker| own(broker).0 == leader);
+            let leader = brokers
+                .iter_mut()
+                .find(|broker| broker_id(broker).0 == leader);
             let leader = leader.ok_or("no leader among these brokers")?;
             let (values, error) = leader.values_until_error(topic, partition).await;
             error.map_or(Ok(values), |error| Err(format!("{error:?}")))
@@ -143,15 +149,15 @@ async fn grow(harness: &mut Harness, topic: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_topic_of_an_old_broker_grows_to_three_replicas_and_outlives_it() {
     for old in ["data-0.1", "data-0.1-level-3"] {
-        let mut brokers = start(vec![fixture(old), empty(), empty()]).await;
+        let mut brokers = start(vec![fixture(old), empty_dir(), empty_dir()]).await;
         grow(&mut brokers[0], "kept").await;
-        wait(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;
+        wait_for_partitions(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;
         let first = brokers.remove(0);
-        let gone = own(&first);
+        let stopped_id = broker_id(&first);
         first.broker.stop().await.unwrap();
         let has_new_leader =
-            |partition: &Partition| partition.leader.is_some_and(|leader| leader != gone);
-        wait(&brokers[0], "kept", has_new_leader).await;
+            |partition: &Partition| partition.leader.is_some_and(|leader| leader != stopped_id);
+        wait_for_partitions(&brokers[0], "kept", has_new_leader).await;
         let mut expected = flights(40);
         expected.sort();
         assert_eq!(values(&mut brokers, "kept", 2).await, expected, "{old}");
@@ -163,36 +169,36 @@ async fn the_topic_of_an_old_broker_grows_to_three_replicas_and_outlives_it() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_released_broker_with_a_tier_grows_once_all_brokers_reach_the_tier() {
     let mut private = start_with(
-        vec![fixture("data-0.1-level-2"), empty()],
+        vec![fixture("data-0.1-level-2"), empty_dir()],
         &[("tier.url", "fs:")],
     )
     .await;
-    let away = v1::DecommissionBrokerRequest {
+    let decommission = v1::DecommissionBrokerRequest {
         broker_id: 1,
         validate_only: false,
     };
-    let refused = private[0]
+    let rejected = private[0]
         .cluster
-        .decommission_broker(away)
+        .decommission_broker(decommission)
         .await
         .unwrap_err();
     assert!(
-        refused.message().contains("not all brokers reach"),
-        "{refused}"
+        rejected.message().contains("not all brokers reach"),
+        "{rejected}"
     );
 
-    let (old, shared) = (fixture("data-0.1-level-2"), empty());
+    let (old, shared) = (fixture("data-0.1-level-2"), empty_dir());
     std::fs::rename(old.path().join("tier"), shared.path()).unwrap();
     let url = format!("fs://{}", shared.path().display());
-    let mut brokers = start_with(vec![old, empty(), empty()], &[("tier.url", &url)]).await;
+    let mut brokers = start_with(vec![old, empty_dir(), empty_dir()], &[("tier.url", &url)]).await;
     grow(&mut brokers[0], "kept").await;
-    wait(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;
+    wait_for_partitions(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;
     let first = brokers.remove(0);
-    let gone = own(&first);
+    let stopped_id = broker_id(&first);
     first.broker.stop().await.unwrap();
     for broker in &brokers {
-        wait(broker, "kept", |partition| {
-            partition.leader.is_some_and(|leader| leader != gone)
+        wait_for_partitions(broker, "kept", |partition| {
+            partition.leader.is_some_and(|leader| leader != stopped_id)
         })
         .await;
     }
@@ -203,13 +209,13 @@ async fn a_released_broker_with_a_tier_grows_once_all_brokers_reach_the_tier() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_killed_cluster_of_level_4_comes_back_at_other_addresses() {
-    comes_back("data-0.1-level-4").await;
+async fn a_killed_cluster_of_level_4_recovers_at_other_addresses() {
+    recover_fixture("data-0.1-level-4").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_killed_cluster_of_level_5_comes_back_with_its_racks() {
-    let image = comes_back("data-0.1-level-5").await[0].broker.image();
+async fn a_killed_cluster_of_level_5_recovers_with_its_racks() {
+    let image = recover_fixture("data-0.1-level-5").await[0].broker.image();
     let racks: Vec<&str> = image.brokers().map(|broker| &*broker.rack).collect();
     assert_eq!(
         (racks, image.disruption_token()),
@@ -219,18 +225,18 @@ async fn a_killed_cluster_of_level_5_comes_back_with_its_racks() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_killed_cluster_of_level_6_brings_its_offline_replica_back() {
-    comes_back("data-0.1-level-6").await;
+    recover_fixture("data-0.1-level-6").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_killed_cluster_of_level_7_comes_back_after_a_move_and_a_drain() {
-    let image = comes_back("data-0.1-level-7").await[0].broker.image();
+async fn a_killed_cluster_of_level_7_recovers_after_a_move_and_a_drain() {
+    let image = recover_fixture("data-0.1-level-7").await[0].broker.image();
     assert!(image.feature_level() >= SAFETY_LEVEL);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_killed_cluster_of_level_8_comes_back_with_its_kafka_values() {
-    let brokers = comes_back("data-0.1-level-8").await;
+async fn a_killed_cluster_of_level_8_recovers_with_its_kafka_values() {
+    let brokers = recover_fixture("data-0.1-level-8").await;
     let (broker, image) = (brokers[0].broker.facade(), brokers[0].broker.image());
     let topic = |name: &str| image.topic(&broker.topic_name("topic", name).unwrap());
     let values: Vec<_> = topic("kept").unwrap().config.kafka.iter().collect();
@@ -245,10 +251,10 @@ async fn a_killed_cluster_of_level_8_comes_back_with_its_kafka_values() {
 }
 
 /// Starts the three brokers of a fixture, and checks their records and their group.
-async fn comes_back(cluster: &str) -> Vec<Harness> {
+async fn recover_fixture(cluster: &str) -> Vec<Harness> {
     let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("{cluster}/{broker}")));
     let mut brokers = start(dirs.into()).await;
-    wait(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;
+    wait_for_partitions(&brokers[0], "kept", |partition| partition.isr.len() == 3).await;
     let mut expected = flights(40);
     expected.sort();
     assert_eq!(values(&mut brokers, "kept", 2).await, expected);
@@ -257,15 +263,15 @@ async fn comes_back(cluster: &str) -> Vec<Harness> {
     let leader = brokers[0].broker.facade().coordinator(coordinator);
     let coordinator = brokers
         .iter()
-        .find(|broker| Some(own(broker)) == leader)
+        .find(|broker| Some(broker_id(broker)) == leader)
         .unwrap();
     let mut groups = GroupServiceClient::new(coordinator.channel.clone());
-    let asked = v1::GetGroupRequest {
+    let requested = v1::GetGroupRequest {
         namespace: "default".to_owned(),
         group: "native".to_owned(),
     };
-    let found = groups.get_group(asked).await.unwrap().into_inner();
-    let lags: Vec<_> = found.partitions.iter().map(|place| place.lag).collect();
+    let found = groups.get_group(requested).await.unwrap().into_inner();
+    let lags: Vec<_> = found.partitions.iter().map(|entry| entry.lag).collect();
     assert_eq!(lags, [Some(0), Some(0)], "{found:?}");
     brokers
 }
@@ -282,20 +288,20 @@ pub(super) fn lose_power(dir: &Path, broker: BrokerId) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn after_a_power_cut_a_replicated_topic_comes_back_by_itself() {
-    let mut brokers = start(vec![empty(), empty(), empty()]).await;
+async fn after_a_power_failure_a_replicated_topic_recovers_automatically() {
+    let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
     let replicated = v1::TopicConfig {
         durability: Some(v1::Durability::Replicated.into()),
         ..v1::TopicConfig::default()
     };
     let created = brokers[0].create_with("quick", 1, replicated).await;
     assert_eq!(created.unwrap().replication_factor, 3);
-    wait(&brokers[0], "quick", |partition| partition.isr.len() == 3).await;
+    wait_for_partitions(&brokers[0], "quick", |partition| partition.isr.len() == 3).await;
     let leader = brokers[0].broker.facade().image();
     let leader = leader.topics().next().unwrap().partitions[0].leader;
     let leader = brokers
         .iter_mut()
-        .find(|broker| Some(own(broker)) == leader);
+        .find(|broker| Some(broker_id(broker)) == leader);
     leader.unwrap().produce("quick", 0, &["a", "b", "c"]).await;
 
     let stopped = brokers
@@ -307,16 +313,16 @@ async fn after_a_power_cut_a_replicated_topic_comes_back_by_itself() {
             dir
         });
     let mut brokers = start(join_all(stopped).await).await;
-    wait(&brokers[0], "quick", |partition| partition.isr.len() == 3).await;
+    wait_for_partitions(&brokers[0], "quick", |partition| partition.isr.len() == 3).await;
     assert_eq!(values(&mut brokers, "quick", 1).await, ["a", "b", "c"]);
     let findings = brokers.iter();
     let mut findings = findings.flat_map(|harness| harness.broker.facade().all_findings());
-    let is_told = |finding: Finding| finding.reason == FindingReason::DataLossPossible;
-    assert!(findings.any(is_told));
+    let is_data_loss = |finding: Finding| finding.reason == FindingReason::DataLossPossible;
+    assert!(findings.any(is_data_loss));
 }
 
 /// Waits until exactly these brokers are the voters.
-pub(super) async fn votes(harness: &Harness, brokers: [u32; 3]) {
+pub(super) async fn wait_for_voters(harness: &Harness, brokers: [u32; 3]) {
     Wait::seconds(60)
         .every_ms(20)
         .until(&format!("the voters are {brokers:?}"), async || {
@@ -329,8 +335,8 @@ pub(super) async fn votes(harness: &Harness, brokers: [u32; 3]) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn voters_are_spread_over_racks() {
-    let brokers = start(vec![empty(), empty(), empty()]).await;
-    votes(&brokers[0], [1, 2, 3]).await;
+    let brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
+    wait_for_voters(&brokers[0], [1, 2, 3]).await;
     let _fourth = join(
         &brokers[0].broker.internal_address().unwrap().to_string(),
         "fourth",
@@ -345,15 +351,15 @@ async fn voters_are_spread_over_racks() {
             .unwrap();
     }
     tokio::select! {
-        () = votes(&brokers[0], [1, 2, 4]) => {}
-        () = votes(&brokers[0], [1, 3, 4]) => {}
+        () = wait_for_voters(&brokers[0], [1, 2, 4]) => {}
+        () = wait_for_voters(&brokers[0], [1, 3, 4]) => {}
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backup_from_before_the_growth_does_not_go_on_alone() {
-    let mut brokers = start(vec![fixture("data-0.1"), empty(), empty()]).await;
-    votes(&brokers[1], [1, 2, 3]).await;
+async fn a_backup_from_before_the_cluster_grew_does_not_run_alone() {
+    let mut brokers = start(vec![fixture("data-0.1"), empty_dir(), empty_dir()]).await;
+    wait_for_voters(&brokers[1], [1, 2, 3]).await;
     let first = brokers.remove(0);
     let address = first.broker.internal_address().unwrap().to_string();
     first.broker.stop().await.unwrap();
@@ -366,12 +372,12 @@ async fn a_backup_from_before_the_growth_does_not_go_on_alone() {
     .await;
     let mut failure = restored.broker.failure();
     let failed = tokio::time::timeout(Duration::from_secs(60), failure.wait_for(Option::is_some));
-    let why = failed.await.unwrap().unwrap().clone().unwrap();
-    assert!(why.contains("from before they joined"), "{why}");
+    let reason = failed.await.unwrap().unwrap().clone().unwrap();
+    assert!(reason.contains("from before they joined"), "{reason}");
 }
 
 /// Waits until a broker has a finding.
-async fn finds(harness: &Harness, reason: FindingReason) -> Finding {
+async fn wait_for_finding(harness: &Harness, reason: FindingReason) -> Finding {
     let finding = Wait::seconds(180)
         .every_ms(20)
         .until(&format!("the finding {reason:?}"), async || {
@@ -384,9 +390,9 @@ async fn finds(harness: &Harness, reason: FindingReason) -> Finding {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_broker_that_goes_shows_in_the_findings() {
-    let mut brokers = start(vec![empty(), empty(), empty()]).await;
-    votes(&brokers[0], [1, 2, 3]).await;
+async fn each_stopped_broker_is_reported_in_the_findings() {
+    let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
+    wait_for_voters(&brokers[0], [1, 2, 3]).await;
     let strict = v1::TopicConfig {
         min_in_sync_replicas: Some(3),
         ..v1::TopicConfig::default()
@@ -402,14 +408,14 @@ async fn each_broker_that_goes_shows_in_the_findings() {
         (FindingReason::TooFewInSync, "default/strict"),
         (FindingReason::ReplicasBehind, "default/usual"),
     ] {
-        assert_eq!(finds(&brokers[0], reason).await.subject, subject);
+        assert_eq!(wait_for_finding(&brokers[0], reason).await.subject, subject);
     }
     brokers.remove(1).broker.stop().await.unwrap();
     // The outcome is unknown, but a second id does no harm, so the producer is told to retry.
-    let refused = brokers[0]
+    let rejected = brokers[0]
         .producer
         .init_producer(v1::InitProducerRequest::default())
         .await;
-    assert_eq!(reason(&refused.unwrap_err()), "QUORUM_LOST");
-    finds(&brokers[0], FindingReason::QuorumLost).await;
+    assert_eq!(reason(&rejected.unwrap_err()), "QUORUM_LOST");
+    wait_for_finding(&brokers[0], FindingReason::QuorumLost).await;
 }

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use headwater_broker::limits::BEYOND_TAKEN_MAX;
+use headwater_broker::limits::OVERDRAFT_HOLD_MAX;
 use headwater_proto::v1::position::Position;
 use headwater_proto::v1::subscribe_response::Message;
 use http::uri::PathAndQuery;
@@ -23,7 +23,7 @@ fn whole_topic(topic: &str) -> v1::SubscribeRequest {
 }
 
 #[tokio::test]
-async fn positions_find_offsets_times_bounds_and_the_last_few() {
+async fn positions_resolve_offsets_timestamps_bounds_and_last_n() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let timed = |(index, time)| v1::Record {
@@ -49,28 +49,28 @@ async fn positions_find_offsets_times_bounds_and_the_last_few() {
         (Position::TimestampMs(3_001), 3, Some(4_000)),
         (Position::TimestampMs(4_001), 4, None),
     ];
-    for (asked, offset, timestamp_ms) in cases {
-        let question = v1::ListOffsetsPartition {
+    for (requested, offset, timestamp_ms) in cases {
+        let query = v1::ListOffsetsPartition {
             partition: 0,
-            position: Some(position(asked)),
+            position: Some(position(requested)),
         };
         let request = v1::ListOffsetsRequest {
             topic: "t".to_owned(),
-            partitions: vec![question],
+            partitions: vec![query],
         };
-        let answer = harness
+        let response = harness
             .topics
             .list_offsets(request)
             .await
             .unwrap()
             .into_inner();
-        let answer = &answer.offsets[0];
+        let response = &response.offsets[0];
         assert_eq!(
-            (answer.offset, answer.timestamp_ms),
+            (response.offset, response.timestamp_ms),
             (offset, timestamp_ms),
-            "{asked:?}"
+            "{requested:?}"
         );
-        assert_eq!(answer.error, None, "{asked:?}");
+        assert_eq!(response.error, None, "{requested:?}");
     }
 }
 
@@ -183,7 +183,7 @@ async fn a_subscription_until_latest_reads_all_partitions_and_ends() {
 }
 
 #[tokio::test]
-async fn a_subscription_ends_after_the_records_it_asked_for() {
+async fn a_subscription_ends_after_max_records() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     harness.produce("t", 0, &["a", "b", "c"]).await;
@@ -208,7 +208,7 @@ async fn a_subscription_ends_after_the_records_it_asked_for() {
 }
 
 #[tokio::test]
-async fn a_subscription_follows_sends_heartbeats_and_takes_in_new_partitions() {
+async fn a_subscription_tails_sends_heartbeats_and_picks_up_new_partitions() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let request = v1::SubscribeRequest {
@@ -268,7 +268,7 @@ async fn produce_zeros(harness: &mut Harness, topic: &str, partition: i32, bytes
 }
 
 #[tokio::test]
-async fn an_answer_opens_no_more_than_it_may_hold_however_well_batches_are_compressed() {
+async fn a_response_decodes_no_more_than_its_limit_however_well_batches_compress() {
     const PARTITIONS: i32 = 6;
     const BATCH_BYTES: usize = 3 * MIB;
     const FETCH_BYTES: usize = 7 * MIB;
@@ -280,7 +280,7 @@ async fn an_answer_opens_no_more_than_it_may_hold_however_well_batches_are_compr
         }
     }
     let mut next = vec![0; PARTITIONS as usize];
-    let mut answers = 0;
+    let mut responses = 0;
     while next.iter().any(|next| *next < 3) {
         let partitions = next
             .iter()
@@ -296,9 +296,9 @@ async fn an_answer_opens_no_more_than_it_may_hold_however_well_batches_are_compr
             max_bytes: 2 * FETCH_BYTES as i32,
             ..v1::FetchRequest::default()
         };
-        let answer = harness.consumer.fetch(request).await.unwrap().into_inner();
+        let response = harness.consumer.fetch(request).await.unwrap().into_inner();
         let mut bytes = 0;
-        for (data, next) in answer.partitions.iter().zip(&mut next) {
+        for (data, next) in response.partitions.iter().zip(&mut next) {
             assert_eq!(data.error, None);
             for record in &data.records {
                 assert_eq!(record.offset, *next, "each once, in order");
@@ -308,9 +308,9 @@ async fn an_answer_opens_no_more_than_it_may_hold_however_well_batches_are_compr
             assert_eq!(data.next_offset, *next);
         }
         assert!(0 < bytes && bytes <= FETCH_BYTES, "{bytes}");
-        answers += 1;
+        responses += 1;
     }
-    assert_eq!(answers, 9, "two batches fit in each");
+    assert_eq!(responses, 9, "two batches fit in each");
     harness.broker.stop().await.unwrap();
 }
 
@@ -332,10 +332,10 @@ async fn slow_subscriber(
     stream.unwrap().into_inner()
 }
 
-const HELD: &str = "headwater_fetch_in_flight_bytes";
+const FETCH_IN_FLIGHT: &str = "headwater_fetch_in_flight_bytes";
 
 #[tokio::test]
-async fn an_answer_holds_its_memory_until_it_is_taken_from_the_transport_too() {
+async fn a_response_holds_its_memory_until_the_client_has_received_it() {
     const BATCH_BYTES: usize = 12 * MIB;
     let mut harness = Harness::start().await;
     harness.create("zeros", 1).await;
@@ -355,28 +355,28 @@ async fn an_answer_holds_its_memory_until_it_is_taken_from_the_transport_too() {
     client.ready().await.unwrap();
     let path = PathAndQuery::from_static("/headwater.v1.ConsumerService/Fetch");
     let codec = ProstCodec::<v1::FetchRequest, v1::FetchResponse>::default();
-    let answer = client.server_streaming(tonic::Request::new(request), path, codec);
-    let mut answer = answer.await.unwrap().into_inner();
+    let response = client.server_streaming(tonic::Request::new(request), path, codec);
+    let mut response = response.await.unwrap().into_inner();
     // Longer than the interval at which the broker updates the gauge.
     tokio::time::sleep(Duration::from_secs(3)).await;
     WAIT.until("it is held", async || {
-        harness.metric(HELD).await as usize >= BATCH_BYTES
+        harness.metric(FETCH_IN_FLIGHT).await as usize >= BATCH_BYTES
     })
     .await;
-    assert_eq!(answer.next().await.unwrap().unwrap().partitions.len(), 1);
+    assert_eq!(response.next().await.unwrap().unwrap().partitions.len(), 1);
     WAIT.until("it is given back", async || {
-        harness.metric(HELD).await == 0.0
+        harness.metric(FETCH_IN_FLIGHT).await == 0.0
     })
     .await;
     harness.broker.stop().await.unwrap();
 }
 
 #[tokio::test]
-async fn an_opened_batch_that_nobody_takes_holds_memory_and_one_at_a_time_goes_beyond_it() {
+async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget() {
     const BATCH_BYTES: usize = 12 * MIB;
     let dir = tempfile::tempdir().unwrap();
     let short_of_memory = |settings: &mut Settings| settings.memory.fetch_bytes = 24 << 20;
-    let mut harness = Harness::start_changed(dir, &[], short_of_memory).await;
+    let mut harness = Harness::start_with_overrides(dir, &[], short_of_memory).await;
     harness.create("zeros", 1).await;
     produce_zeros(&mut harness, "zeros", 0, BATCH_BYTES).await;
     harness.create("small", 1).await;
@@ -385,7 +385,7 @@ async fn an_opened_batch_that_nobody_takes_holds_memory_and_one_at_a_time_goes_b
     // The message reserved 1 MiB, and now holds its decoded size.
     let first = slow_subscriber(&harness, "zeros").await;
     WAIT.until("the first holds what it is sent", async || {
-        let held = harness.metric(HELD).await as usize;
+        let held = harness.metric(FETCH_IN_FLIGHT).await as usize;
         (BATCH_BYTES..BATCH_BYTES + MIB).contains(&held)
     })
     .await;
@@ -399,8 +399,8 @@ async fn an_opened_batch_that_nobody_takes_holds_memory_and_one_at_a_time_goes_b
     // Other readers are not blocked.
     assert_eq!(harness.values("small", 0).await, ["a"]);
     // The third waits only until the stalled holder of the slot times out.
-    let turn = tokio::time::timeout(BEYOND_TAKEN_MAX * 2, third.next()).await;
-    let message = turn
+    let received = tokio::time::timeout(OVERDRAFT_HOLD_MAX * 2, third.next()).await;
+    let message = received
         .expect("the third reader gets the overdraft slot")
         .unwrap()
         .unwrap()
@@ -414,7 +414,7 @@ async fn an_opened_batch_that_nobody_takes_holds_memory_and_one_at_a_time_goes_b
     ended.expect("the holder of the overdraft slot is disconnected");
     drop((first, third));
     WAIT.until("all is given back", async || {
-        harness.metric(HELD).await == 0.0
+        harness.metric(FETCH_IN_FLIGHT).await == 0.0
     })
     .await;
     harness.broker.stop().await.unwrap();

@@ -15,14 +15,14 @@ async fn commit(harness: &Harness, group: u32) -> Result<(), Status> {
         .map(|partition| {
             message!(GroupOffset {
                 topic: "orders",
-                partition: partition,
+                partition,
                 metadata: "m".repeat(4_096)
             })
         })
         .collect();
     let request = message!(CommitOffsetsRequest {
         group: format!("group-{group}"),
-        offsets: offsets
+        offsets
     });
     let mut client = GroupServiceClient::new(harness.channel.clone());
     let committed = client.commit_offsets(request).await?.into_inner().offsets;
@@ -58,6 +58,8 @@ async fn new_groups_are_rejected_at_the_limit_and_stored_ones_work_above_it() {
     commit(&harness, 100).await.unwrap_err();
     let member = Member::join(&harness, open("group-0", &["orders"]));
     let mut member = member.await.unwrap();
-    member.hear_until(|member| !member.reads.is_empty()).await;
+    member
+        .receive_until(|member| !member.positions.is_empty())
+        .await;
     assert_eq!(member.commit().await, []);
 }

@@ -17,12 +17,12 @@ use super::*;
 
 /// A group member that confirms each assignment immediately.
 pub(super) struct Member {
-    say: mpsc::UnboundedSender<v1::ConsumeRequest>,
-    hear: Streaming<v1::ConsumeResponse>,
+    requests: mpsc::UnboundedSender<v1::ConsumeRequest>,
+    responses: Streaming<v1::ConsumeResponse>,
     opened: v1::ConsumeOpened,
     epoch: i64,
     /// The assigned partitions, with the next offset in each.
-    pub(super) reads: BTreeMap<(String, i32), i64>,
+    pub(super) positions: BTreeMap<(String, i32), i64>,
     values: Vec<String>,
 }
 
@@ -37,35 +37,35 @@ pub(super) fn open(group: &str, topics: &[&str]) -> v1::ConsumeOpen {
 
 impl Member {
     pub(super) async fn join(harness: &Harness, open: v1::ConsumeOpen) -> Result<Member, Status> {
-        let (say, said) = mpsc::unbounded_channel();
+        let (requests, outgoing) = mpsc::unbounded_channel();
         let mut consumer = harness.consumer.clone();
-        let stream = consumer.consume(UnboundedReceiverStream::new(said));
-        let mut hear = stream.await?.into_inner();
+        let stream = consumer.consume(UnboundedReceiverStream::new(outgoing));
+        let mut responses = stream.await?.into_inner();
         let message = Some(ClientMessage::Open(open));
-        say.send(v1::ConsumeRequest { message }).unwrap();
-        let Some(Message::Opened(opened)) = hear.next().await.unwrap()?.message else {
+        requests.send(v1::ConsumeRequest { message }).unwrap();
+        let Some(Message::Opened(opened)) = responses.next().await.unwrap()?.message else {
             panic!("the first response is not Opened");
         };
         Ok(Member {
-            say,
-            hear,
+            requests,
+            responses,
             opened,
             epoch: 0,
-            reads: BTreeMap::new(),
+            positions: BTreeMap::new(),
             values: Vec::new(),
         })
     }
 
     /// Sends a message. It is dropped if the stream has ended.
-    fn say(&self, message: ClientMessage) {
+    fn send(&self, message: ClientMessage) {
         let message = Some(message);
-        drop(self.say.send(v1::ConsumeRequest { message }));
+        drop(self.requests.send(v1::ConsumeRequest { message }));
     }
 
     /// Receives and applies the next message; `None` at the end of the stream.
-    async fn hear(&mut self) -> Option<Result<Message, Status>> {
-        let heard = timeout(Duration::from_secs(20), self.hear.next());
-        let message = match heard
+    async fn receive(&mut self) -> Option<Result<Message, Status>> {
+        let next = timeout(Duration::from_secs(20), self.responses.next());
+        let message = match next
             .await
             .expect("timed out waiting for a message from the broker")?
         {
@@ -78,13 +78,15 @@ impl Member {
                 let reads = assignment.partitions.iter();
                 let reads =
                     reads.map(|read| ((read.topic.clone(), read.partition), read.next_offset));
-                self.reads = reads.collect();
+                self.positions = reads.collect();
                 let epoch = self.epoch;
-                self.say(ClientMessage::Heartbeat(v1::ConsumeHeartbeat { epoch }));
+                self.send(ClientMessage::Heartbeat(v1::ConsumeHeartbeat { epoch }));
             }
             Message::Data(data) => {
-                let place = self.reads.get_mut(&(data.topic.clone(), data.partition));
-                *place.expect("the partition is assigned") = data.next_offset;
+                let entry = self
+                    .positions
+                    .get_mut(&(data.topic.clone(), data.partition));
+                *entry.expect("the partition is assigned") = data.next_offset;
                 let values = data
                     .records
                     .iter()
@@ -97,23 +99,24 @@ impl Member {
         Some(Ok(message))
     }
 
-    pub(super) async fn hear_until(&mut self, is_there: impl Fn(&Member) -> bool) {
-        while !is_there(self) {
-            self.hear()
+    pub(super) async fn receive_until(&mut self, condition: impl Fn(&Member) -> bool) {
+        while !condition(self) {
+            self.receive()
                 .await
                 .expect("the stream is still open")
                 .unwrap();
         }
     }
 
-    pub(super) async fn has_values(&mut self, count: usize) {
-        self.hear_until(|member| member.values.len() >= count).await;
+    pub(super) async fn wait_for_values(&mut self, count: usize) {
+        self.receive_until(|member| member.values.len() >= count)
+            .await;
     }
 
     /// Commits the current positions, and returns the errors.
     pub(super) async fn commit(&mut self) -> Vec<v1::Error> {
         let offsets = self
-            .reads
+            .positions
             .iter()
             .map(|((topic, partition), offset)| v1::GroupOffset {
                 topic: topic.clone(),
@@ -126,12 +129,12 @@ impl Member {
     }
 
     async fn commit_offsets(&mut self, offsets: Vec<v1::GroupOffset>) -> Vec<v1::Error> {
-        self.say(ClientMessage::Commit(v1::ConsumeCommit {
+        self.send(ClientMessage::Commit(v1::ConsumeCommit {
             request_seq: 7,
             offsets,
         }));
         loop {
-            if let Message::Committed(committed) = self.hear().await.unwrap().unwrap() {
+            if let Message::Committed(committed) = self.receive().await.unwrap().unwrap() {
                 assert_eq!(committed.request_seq, 7);
                 return committed
                     .offsets
@@ -143,8 +146,8 @@ impl Member {
     }
 
     async fn leave(mut self) {
-        self.say(ClientMessage::Leave(v1::ConsumeLeave {}));
-        while let Some(message) = self.hear().await {
+        self.send(ClientMessage::Leave(v1::ConsumeLeave {}));
+        while let Some(message) = self.receive().await {
             message.unwrap();
         }
     }
@@ -167,7 +170,7 @@ async fn describe(harness: &Harness, group: &str) -> Result<v1::GetGroupResponse
 }
 
 #[tokio::test]
-async fn a_group_goes_on_where_it_was_after_a_restart() {
+async fn a_group_resumes_at_its_committed_offsets_after_a_restart() {
     let mut harness = Harness::start().await;
     harness.create("orders", 2).await;
     harness.produce("orders", 0, &["a", "b"]).await;
@@ -175,22 +178,22 @@ async fn a_group_goes_on_where_it_was_after_a_restart() {
     let mut member = Member::join(&harness, open("billing", &["orders"]))
         .await
         .unwrap();
-    member.has_values(3).await;
+    member.wait_for_values(3).await;
     assert_eq!(member.values.iter().collect::<BTreeSet<_>>().len(), 3);
     assert!(member.commit().await.is_empty());
     harness.produce("orders", 1, &["d"]).await;
-    member.has_values(4).await;
+    member.wait_for_values(4).await;
     drop(member);
 
     let mut harness = harness.restart(&[]).await;
     harness.produce("orders", 0, &["e"]).await;
     // It sends no heartbeats while the first member's session expires.
-    let patient = v1::ConsumeOpen {
+    let long_wait = v1::ConsumeOpen {
         session_timeout_ms: 300_000,
         ..open("billing", &["orders"])
     };
-    let mut member = Member::join(&harness, patient).await.unwrap();
-    member.has_values(2).await;
+    let mut member = Member::join(&harness, long_wait).await.unwrap();
+    member.wait_for_values(2).await;
     member.values.sort();
     assert_eq!(
         member.values,
@@ -206,43 +209,51 @@ async fn members_share_partitions_and_take_them_over() {
     let mut first = Member::join(&harness, open("billing", &["orders"]))
         .await
         .unwrap();
-    first.hear_until(|member| member.reads.len() == 4).await;
+    first
+        .receive_until(|member| member.positions.len() == 4)
+        .await;
     let mut second = Member::join(&harness, open("billing", &["orders"]))
         .await
         .unwrap();
-    first.hear_until(|member| member.reads.len() == 2).await;
-    second.hear_until(|member| member.reads.len() == 2).await;
+    first
+        .receive_until(|member| member.positions.len() == 2)
+        .await;
+    second
+        .receive_until(|member| member.positions.len() == 2)
+        .await;
     assert!(
         first
-            .reads
+            .positions
             .keys()
-            .all(|partition| !second.reads.contains_key(partition))
+            .all(|partition| !second.positions.contains_key(partition))
     );
 
     for partition in 0..4 {
         harness.produce("orders", partition, &["x"]).await;
     }
-    first.has_values(2).await;
-    second.has_values(2).await;
+    first.wait_for_values(2).await;
+    second.wait_for_values(2).await;
     assert!(second.commit().await.is_empty());
     second.leave().await;
-    first.hear_until(|member| member.reads.len() == 4).await;
+    first
+        .receive_until(|member| member.positions.len() == 4)
+        .await;
     harness.produce("orders", 0, &["y"]).await;
-    first.has_values(3).await;
+    first.wait_for_values(3).await;
     assert_eq!(first.values, ["x", "x", "y"], "nothing is read twice");
 }
 
 #[tokio::test]
-async fn a_member_that_returns_keeps_its_partitions_and_its_place() {
+async fn a_returning_member_keeps_its_partitions_and_its_position() {
     let mut harness = Harness::start().await;
     harness.create("orders", 1).await;
     harness.produce("orders", 0, &["a", "b"]).await;
     let mut member = Member::join(&harness, open("billing", &["orders"]))
         .await
         .unwrap();
-    member.has_values(2).await;
+    member.wait_for_values(2).await;
     let (epoch, id) = (member.epoch, member.opened.member_id.clone());
-    let mut back = Member::join(
+    let mut returned = Member::join(
         &harness,
         v1::ConsumeOpen {
             member_id: id,
@@ -257,12 +268,12 @@ async fn a_member_that_returns_keeps_its_partitions_and_its_place() {
     )
     .await
     .unwrap();
-    back.has_values(1).await;
-    assert_eq!(back.values, ["b"]);
+    returned.wait_for_values(1).await;
+    assert_eq!(returned.values, ["b"]);
     // The earlier connection gets an error with its next message.
-    member.say(ClientMessage::Heartbeat(v1::ConsumeHeartbeat { epoch }));
+    member.send(ClientMessage::Heartbeat(v1::ConsumeHeartbeat { epoch }));
     let status = loop {
-        if let Err(status) = member.hear().await.expect("an error comes") {
+        if let Err(status) = member.receive().await.expect("an error comes") {
             break status;
         }
     };
@@ -270,7 +281,7 @@ async fn a_member_that_returns_keeps_its_partitions_and_its_place() {
 }
 
 #[tokio::test]
-async fn a_member_pauses_seeks_and_reads_no_more_than_it_has_room_for() {
+async fn a_member_pauses_seeks_and_reads_no_more_than_its_credit() {
     let mut harness = Harness::start().await;
     harness.create("orders", 2).await;
     let open = v1::ConsumeOpen {
@@ -279,7 +290,9 @@ async fn a_member_pauses_seeks_and_reads_no_more_than_it_has_room_for() {
         ..open("billing", &["orders"])
     };
     let mut member = Member::join(&harness, open).await.unwrap();
-    member.hear_until(|member| member.reads.len() == 2).await;
+    member
+        .receive_until(|member| member.positions.len() == 2)
+        .await;
     let pause = |partitions: &[i32]| {
         ClientMessage::Pause(v1::ConsumePause {
             partitions: match partitions {
@@ -291,31 +304,31 @@ async fn a_member_pauses_seeks_and_reads_no_more_than_it_has_room_for() {
             },
         })
     };
-    member.say(pause(&[0]));
+    member.send(pause(&[0]));
     assert!(member.commit().await.is_empty(), "the pause was processed");
     harness.produce("orders", 0, &["a"]).await;
     harness.produce("orders", 1, &["b"]).await;
     harness.produce("orders", 1, &["c"]).await;
-    member.has_values(1).await;
+    member.wait_for_values(1).await;
     assert!(member.commit().await.is_empty());
     assert_eq!(member.values, ["b"], "the credit allows one message");
-    member.say(ClientMessage::Credit(v1::ConsumeCredit { bytes: 1 << 20 }));
-    member.has_values(2).await;
+    member.send(ClientMessage::Credit(v1::ConsumeCredit { bytes: 1 << 20 }));
+    member.wait_for_values(2).await;
     assert_eq!(member.values, ["b", "c"]);
-    member.say(pause(&[]));
-    member.has_values(3).await;
+    member.send(pause(&[]));
+    member.wait_for_values(3).await;
     let seek = v1::ConsumeSeek {
         topic: "orders".to_owned(),
         partition: 1,
         position: Some(earliest()),
     };
-    member.say(ClientMessage::Seek(seek));
-    member.has_values(5).await;
+    member.send(ClientMessage::Seek(seek));
+    member.wait_for_values(5).await;
     assert_eq!(member.values, ["b", "c", "a", "b", "c"]);
 }
 
 #[tokio::test]
-async fn lag_is_seen_and_offsets_are_reset() {
+async fn lag_is_reported_and_offsets_are_reset() {
     let mut harness = Harness::start().await;
     harness.create("orders", 1).await;
     harness.produce("orders", 0, &["a", "b", "c"]).await;
@@ -324,10 +337,10 @@ async fn lag_is_seen_and_offsets_are_reset() {
     let mut member = Member::join(&harness, open("billing", &["orders"]))
         .await
         .unwrap();
-    member.has_values(3).await;
-    let seen = describe(&harness, "billing").await.unwrap();
-    assert_eq!(seen.members.len(), 1);
-    let partition = &seen.partitions[0];
+    member.wait_for_values(3).await;
+    let described = describe(&harness, "billing").await.unwrap();
+    assert_eq!(described.members.len(), 1);
+    let partition = &described.partitions[0];
     assert_eq!(partition.member_id, member.opened.member_id);
     assert_eq!(partition.lag, Some(3));
     assert!(
@@ -335,9 +348,9 @@ async fn lag_is_seen_and_offsets_are_reset() {
         "{partition:?}"
     );
     assert!(member.commit().await.is_empty());
-    let seen = describe(&harness, "billing").await.unwrap();
+    let described = describe(&harness, "billing").await.unwrap();
     assert_eq!(
-        (seen.partitions[0].lag, seen.partitions[0].lag_ms),
+        (described.partitions[0].lag, described.partitions[0].lag_ms),
         (Some(0), Some(0))
     );
 
@@ -354,19 +367,22 @@ async fn lag_is_seen_and_offsets_are_reset() {
         .unwrap_err();
     assert_eq!(reason(&busy), "GROUP_NOT_EMPTY");
     member.leave().await;
-    for (to, only_look, from, then) in [
+    for (to, dry_run, from, to_offset) in [
         (To::Shift(-2), true, 3, 1),
         (To::Shift(-2), false, 3, 1),
         (To::Shift(-2), false, 1, 0),
         (To::Position(latest()), false, 0, 3),
     ] {
         let moved = client
-            .reset_offsets(reset(to, only_look))
+            .reset_offsets(reset(to, dry_run))
             .await
             .unwrap()
             .into_inner();
         let moved = &moved.offsets[0];
-        assert_eq!((moved.from_offset, moved.to_offset), (Some(from), then));
+        assert_eq!(
+            (moved.from_offset, moved.to_offset),
+            (Some(from), to_offset)
+        );
     }
     let list = client
         .list_groups(v1::ListGroupsRequest::default())
@@ -387,7 +403,7 @@ async fn lag_is_seen_and_offsets_are_reset() {
 }
 
 #[tokio::test]
-async fn what_makes_no_sense_is_refused_with_the_reason() {
+async fn invalid_group_requests_are_rejected_with_the_reason() {
     let mut harness = Harness::start().await;
     harness.create("orders", 1).await;
     harness.create("others", 1).await;
@@ -429,13 +445,15 @@ async fn what_makes_no_sense_is_refused_with_the_reason() {
     let mut member = Member::join(&harness, open("billing", &["orders"]))
         .await
         .unwrap();
-    member.hear_until(|member| member.reads.len() == 1).await;
+    member
+        .receive_until(|member| member.positions.len() == 1)
+        .await;
     let offset = |topic: &str| v1::GroupOffset {
         topic: topic.to_owned(),
         ..Default::default()
     };
-    let refused = member.commit_offsets(vec![offset("others"), offset("gone"), offset("orders")]);
-    let reasons = refused.await.into_iter().map(|error| error.reason);
+    let rejected = member.commit_offsets(vec![offset("others"), offset("gone"), offset("orders")]);
+    let reasons = rejected.await.into_iter().map(|error| error.reason);
     assert_eq!(
         reasons.collect::<Vec<_>>(),
         ["NOT_ASSIGNED", "TOPIC_NOT_FOUND"]
@@ -450,7 +468,7 @@ async fn what_makes_no_sense_is_refused_with_the_reason() {
 }
 
 #[tokio::test]
-async fn a_cluster_with_groups_keeps_the_defaults_of_topics_as_its_broker_has_them() {
+async fn a_single_broker_with_groups_applies_its_new_topic_defaults() {
     let mut harness = Harness::start().await;
     harness.create("orders", 1).await;
     Member::join(&harness, open("billing", &["orders"]))

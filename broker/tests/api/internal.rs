@@ -130,9 +130,9 @@ async fn an_unformed_broker_waits_and_is_formed_by_one_idempotent_call() {
     let again = starting.form(CLUSTER, &before.storage_id).await.unwrap();
     assert_eq!(id, again);
     let other = CLUSTER.replace('1', "9");
-    let refused = starting.form(&other, &before.storage_id).await.unwrap_err();
+    let rejected = starting.form(&other, &before.storage_id).await.unwrap_err();
     assert_eq!(
-        (refused.code(), reason(&refused).as_str()),
+        (rejected.code(), reason(&rejected).as_str()),
         (Code::FailedPrecondition, "WRONG_CLUSTER")
     );
 
@@ -148,18 +148,18 @@ async fn an_unformed_broker_waits_and_is_formed_by_one_idempotent_call() {
 }
 
 #[tokio::test]
-async fn a_cluster_is_not_formed_on_another_disk_than_the_one_that_was_looked_at() {
+async fn a_cluster_is_not_formed_on_another_disk_than_the_inspected_one() {
     let starting = start();
-    let refused = starting.form(CLUSTER, CLUSTER).await.unwrap_err();
-    assert_eq!(reason(&refused), "WRONG_STORAGE");
-    let refused = starting.form("no uuid", CLUSTER).await.unwrap_err();
-    assert_eq!(refused.code(), Code::InvalidArgument);
+    let rejected = starting.form(CLUSTER, CLUSTER).await.unwrap_err();
+    assert_eq!(reason(&rejected), "WRONG_STORAGE");
+    let rejected = starting.form("no uuid", CLUSTER).await.unwrap_err();
+    assert_eq!(rejected.code(), Code::InvalidArgument);
     assert_eq!(starting.describe().await.state(), BrokerState::Unformed);
     starting.broker.abort();
 }
 
 #[tokio::test]
-async fn the_public_services_answer_the_operator_once_the_broker_serves() {
+async fn the_public_services_respond_to_the_operator_once_the_broker_serves() {
     let starting = start();
     let mut topics = TopicServiceClient::new(starting.authenticated(SECRET, "operator").await);
     let early = topics.list_topics(ListTopicsRequest::default()).await;
@@ -179,7 +179,7 @@ async fn the_public_services_answer_the_operator_once_the_broker_serves() {
 }
 
 #[tokio::test]
-async fn without_the_secret_and_a_role_nothing_is_told() {
+async fn calls_without_the_secret_and_a_role_are_rejected() {
     let starting = start();
     let wrong = SECRET.replace('0', "1");
     for (secret, role, expected) in [
@@ -188,18 +188,18 @@ async fn without_the_secret_and_a_role_nothing_is_told() {
         (SECRET, "visitor", "ROLE_UNKNOWN"),
     ] {
         let mut client = BrokerServiceClient::new(starting.authenticated(secret, role).await);
-        let refused = client.get_broker(GetBrokerRequest {}).await.unwrap_err();
-        assert_eq!(refused.code(), Code::Unauthenticated);
-        assert_eq!(reason(&refused), expected);
+        let rejected = client.get_broker(GetBrokerRequest {}).await.unwrap_err();
+        assert_eq!(rejected.code(), Code::Unauthenticated);
+        assert_eq!(reason(&rejected), expected);
     }
-    let mut nobody = BrokerServiceClient::new(starting.channel().await);
-    let refused = nobody.get_broker(GetBrokerRequest {}).await.unwrap_err();
-    assert_eq!(refused.code(), Code::Unauthenticated);
+    let mut anonymous = BrokerServiceClient::new(starting.channel().await);
+    let rejected = anonymous.get_broker(GetBrokerRequest {}).await.unwrap_err();
+    assert_eq!(rejected.code(), Code::Unauthenticated);
     starting.broker.abort();
 }
 
 #[tokio::test]
-async fn a_configuration_is_checked_with_the_words_of_a_start() {
+async fn a_configuration_check_reports_the_same_errors_as_a_start() {
     let starting = start();
     let mut operator = starting.operator().await;
     let mut problems = async |yaml: &str| {
@@ -222,16 +222,16 @@ async fn a_configuration_is_checked_with_the_words_of_a_start() {
 
 /// Forwards bytes to `to` until `silent` is set, then keeps both connections open without traffic,
 /// like a vanished host.
-async fn passing(to: u16, mut silent: tokio::sync::watch::Receiver<bool>) -> u16 {
+async fn blackhole_proxy(to: u16, mut silent: tokio::sync::watch::Receiver<bool>) -> u16 {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
-        let (mut here, _) = listener.accept().await.unwrap();
-        let mut there = tokio::net::TcpStream::connect(("127.0.0.1", to))
+        let (mut client, _) = listener.accept().await.unwrap();
+        let mut server = tokio::net::TcpStream::connect(("127.0.0.1", to))
             .await
             .unwrap();
         tokio::select! {
-            _ = tokio::io::copy_bidirectional(&mut here, &mut there) => {}
+            _ = tokio::io::copy_bidirectional(&mut client, &mut server) => {}
             _ = silent.wait_for(|silent| *silent) => {}
         }
         std::future::pending::<()>().await;
@@ -240,12 +240,12 @@ async fn passing(to: u16, mut silent: tokio::sync::watch::Receiver<bool>) -> u16
 }
 
 #[tokio::test]
-async fn an_operator_that_has_vanished_does_not_hold_up_a_stop() {
+async fn a_vanished_operator_does_not_delay_shutdown() {
     let mut starting = start();
     let storage = starting.describe().await.storage_id;
     starting.form(CLUSTER, &storage).await.unwrap();
     let (silence, silent) = tokio::sync::watch::channel(false);
-    starting.port = passing(starting.port, silent).await;
+    starting.port = blackhole_proxy(starting.port, silent).await;
     let channel = starting.authenticated(SECRET, "operator").await;
     let mut clusters = ClusterServiceClient::new(channel);
     let request = WatchMetadataRequest { topics: Vec::new() };
@@ -260,7 +260,7 @@ async fn an_operator_that_has_vanished_does_not_hold_up_a_stop() {
 }
 
 #[tokio::test]
-async fn a_directory_that_another_broker_holds_is_waited_for() {
+async fn a_broker_waits_for_a_directory_that_another_broker_holds() {
     let Starting { dir, broker, .. } = {
         let starting = start();
         let storage = starting.describe().await.storage_id;
@@ -284,7 +284,7 @@ async fn a_directory_that_another_broker_holds_is_waited_for() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_broker_joins_by_a_call_and_never_forms_after_a_crash_in_the_middle_of_that() {
+async fn a_broker_joins_on_request_and_never_forms_after_a_crash_while_joining() {
     let first = start();
     first
         .form(CLUSTER, &first.describe().await.storage_id)

@@ -16,10 +16,10 @@ mod next_offset;
 mod pipelined;
 mod producers;
 mod raw;
-mod reported;
 mod several_brokers;
-mod times;
+mod timestamps;
 mod topic_settings;
+mod user_reports;
 
 use bytes::Bytes;
 use headwater_record::{BatchBuilder, Compression, ProducerIdentity, Record};
@@ -62,11 +62,11 @@ pub(super) async fn fetch(
     let request = FetchRequest::default()
         .with_max_wait_ms(wait_ms)
         .with_min_bytes(1);
-    fetch_by(client, topic, partition, request).await
+    fetch_with(client, topic, partition, request).await
 }
 
 /// Fetches one partition, and returns its high watermark and records.
-pub(super) async fn fetch_by(
+pub(super) async fn fetch_with(
     client: &mut Client,
     topic: &str,
     partition: FetchPartition,
@@ -76,20 +76,20 @@ pub(super) async fn fetch_by(
         .with_topic(topic_name(topic))
         .with_partitions(vec![partition]);
     let request = request.with_max_bytes(1 << 20).with_topics(vec![topic]);
-    let answer = client.ask(12, &request).await;
-    let partition = &answer.responses[0].partitions[0];
+    let response = client.call(12, &request).await;
+    let partition = &response.responses[0].partitions[0];
     assert_eq!(partition.error_code, 0);
     let records = partition.records.clone().unwrap_or_default();
     (partition.high_watermark, records)
 }
 
 pub(super) async fn metadata(client: &mut Client, topics: Option<&[&str]>) -> MetadataResponse {
-    let asked = |name: &&str| MetadataRequestTopic::default().with_name(Some(topic_name(name)));
-    let topics = topics.map(|topics| topics.iter().map(asked).collect());
+    let requested = |name: &&str| MetadataRequestTopic::default().with_name(Some(topic_name(name)));
+    let topics = topics.map(|topics| topics.iter().map(requested).collect());
     let request = MetadataRequest::default()
         .with_topics(topics)
         .with_allow_auto_topic_creation(true);
-    client.ask(12, &request).await
+    client.call(12, &request).await
 }
 
 fn names(metadata: &MetadataResponse) -> Vec<(String, i16)> {
@@ -102,7 +102,7 @@ fn names(metadata: &MetadataResponse) -> Vec<(String, i16)> {
 }
 
 #[tokio::test]
-async fn batches_pass_as_they_are_and_others_read_them() {
+async fn batches_are_stored_unchanged_and_readable_over_grpc() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("orders", 1).await;
     let sent = batch(&["tea", "milk"]);
@@ -121,21 +121,22 @@ async fn a_fetch_waits_for_records() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("orders", 1).await;
     let mut other = Client::connect(&harness).await;
-    let waits = tokio::spawn(async move { fetch(&mut other, "orders", 0, 30_000).await });
+    let pending_fetch = tokio::spawn(async move { fetch(&mut other, "orders", 0, 30_000).await });
     produce(&mut kafka, "orders", &[batch(&["tea"]).bytes().clone()]).await;
-    let (high_watermark, read) = waits.await.unwrap();
+    let (high_watermark, read) = pending_fetch.await.unwrap();
     assert_eq!((high_watermark, read.is_empty()), (1, false));
 }
 
 #[tokio::test]
-async fn a_topic_has_one_name_and_a_client_over_loopback_is_told_loopback() {
+async fn a_topic_has_one_name_and_a_loopback_client_is_advertised_loopback() {
     let (mut harness, mut kafka) = start(&[]).await;
     for topic in ["orders", "shop/orders", "server.schema.table"] {
         harness.create(topic, 1).await;
     }
     let all = metadata(&mut kafka, None).await;
-    let shown = ["orders", "server.schema.table", "shop.orders"].map(|name| (name.to_owned(), 0));
-    assert_eq!(names(&all), shown);
+    let kafka_names =
+        ["orders", "server.schema.table", "shop.orders"].map(|name| (name.to_owned(), 0));
+    assert_eq!(names(&all), kafka_names);
     let broker = &all.brokers[0];
     let address = harness.broker.kafka_address().unwrap();
     assert_eq!(
@@ -157,13 +158,13 @@ async fn a_topic_is_found_by_its_id() {
     harness.create("orders", 1).await;
     let id = metadata(&mut kafka, None).await.topics[0].topic_id;
     let other = Uuid::from_u128(id.as_u128() + 1);
-    let asked = [(id, Some(topic_name(""))), (other, None)].map(|(id, name)| {
+    let requested = [(id, Some(topic_name(""))), (other, None)].map(|(id, name)| {
         MetadataRequestTopic::default()
             .with_name(name)
             .with_topic_id(id)
     });
-    let request = MetadataRequest::default().with_topics(Some(asked.into()));
-    let found = kafka.ask(12, &request).await.topics;
+    let request = MetadataRequest::default().with_topics(Some(requested.into()));
+    let found = kafka.call(12, &request).await.topics;
     let name = found[0].name.as_ref().unwrap().to_string();
     assert_eq!((name.as_str(), found[0].error_code), ("orders", 0));
     assert_eq!(
@@ -173,19 +174,19 @@ async fn a_topic_is_found_by_its_id() {
 }
 
 #[tokio::test]
-async fn topics_are_created_for_who_asks_only_if_the_broker_is_told_so() {
+async fn topics_are_auto_created_only_if_the_setting_is_on() {
     let (_harness, mut kafka) = start(&[]).await;
-    let asked = metadata(&mut kafka, Some(&["orders"])).await;
-    assert_eq!(names(&asked), [("orders".to_owned(), UNKNOWN_TOPIC)]);
+    let response = metadata(&mut kafka, Some(&["orders"])).await;
+    assert_eq!(names(&response), [("orders".to_owned(), UNKNOWN_TOPIC)]);
     let settings = [("topics.auto_create", "true"), ("topics.partitions", "4")];
     let (_harness, mut kafka) = start(&settings).await;
-    let asked = metadata(&mut kafka, Some(&["orders"])).await;
-    assert_eq!(names(&asked), [("orders".to_owned(), 0)]);
-    assert_eq!(asked.topics[0].partitions.len(), 4);
+    let response = metadata(&mut kafka, Some(&["orders"])).await;
+    assert_eq!(names(&response), [("orders".to_owned(), 0)]);
+    assert_eq!(response.topics[0].partitions.len(), 4);
 }
 
 #[tokio::test]
-async fn times_are_found_to_the_record() {
+async fn timestamp_lookups_find_the_exact_record() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     let mut builder = BatchBuilder::new(Compression::Lz4);
@@ -199,33 +200,33 @@ async fn times_are_found_to_the_record() {
     let batch = builder.build().unwrap();
     produce(&mut kafka, "t", &[batch.bytes().clone()]).await;
     // A timestamp, latest, earliest, the maximum timestamp, and a timestamp after all records.
-    for (asked, offset, time_ms) in [
+    for (requested, offset, time_ms) in [
         (11, 1, 50),
         (-1, 3, -1),
         (-2, 0, -1),
         (-3, 1, 50),
         (51, -1, -1),
     ] {
-        let partition = ListOffsetsPartition::default().with_timestamp(asked);
+        let partition = ListOffsetsPartition::default().with_timestamp(requested);
         let topic = ListOffsetsTopic::default()
             .with_name(topic_name("t"))
             .with_partitions(vec![partition]);
         let request = ListOffsetsRequest::default().with_topics(vec![topic]);
-        let answer = kafka.ask(7, &request).await;
-        let found = &answer.topics[0].partitions[0];
+        let response = kafka.call(7, &request).await;
+        let found = &response.topics[0].partitions[0];
         assert_eq!(
             (found.offset, found.timestamp),
             (offset, time_ms),
-            "{asked}"
+            "{requested}"
         );
     }
 }
 
 #[tokio::test]
-async fn the_same_sequences_are_stored_once_whatever_the_bytes() {
+async fn the_same_sequences_are_stored_once_regardless_of_their_bytes() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
-    let of = |base_sequence, timestamp_ms| {
+    let batch_of = |base_sequence, timestamp_ms| {
         let producer = ProducerIdentity {
             id: 7,
             epoch: 0,
@@ -240,7 +241,13 @@ async fn the_same_sequences_are_stored_once_whatever_the_bytes() {
         builder.build().unwrap().bytes().clone()
     };
     // The last batch skips a sequence.
-    let sent = [of(0, 1), of(1, 1), of(0, 2), of(1, 2), of(3, 3)];
+    let sent = [
+        batch_of(0, 1),
+        batch_of(1, 1),
+        batch_of(0, 2),
+        batch_of(1, 2),
+        batch_of(3, 3),
+    ];
     let stored = produce(&mut kafka, "t", &sent).await;
     assert_eq!(stored, [(0, 0), (0, 1), (0, 0), (0, 1), (OUT_OF_ORDER, -1)]);
 }
@@ -258,9 +265,12 @@ async fn a_compacted_topic_keeps_its_policy() {
         .with_replication_factor(-1)
         .with_configs(vec![policy]);
     let request = CreateTopicsRequest::default().with_topics(vec![topic]);
-    let answer = kafka.ask(7, &request).await;
+    let response = kafka.call(7, &request).await;
     assert_eq!(
-        (answer.topics[0].error_code, answer.topics[0].num_partitions),
+        (
+            response.topics[0].error_code,
+            response.topics[0].num_partitions
+        ),
         (0, 25)
     );
     let request = headwater_proto::v1::GetTopicRequest {

@@ -10,7 +10,7 @@ use super::tier::WAIT;
 use super::*;
 
 #[tokio::test]
-async fn everything_is_there_after_a_restart_and_leaderships_are_new() {
+async fn a_restart_keeps_the_records_and_bumps_the_leader_epoch() {
     let mut harness = Harness::start().await;
     harness.create("t", 2).await;
     harness.produce("t", 0, &["a"]).await;
@@ -23,7 +23,7 @@ async fn everything_is_there_after_a_restart_and_leaderships_are_new() {
 }
 
 #[tokio::test]
-async fn a_directory_in_use_is_refused_by_name() {
+async fn a_directory_in_use_is_rejected_with_its_path() {
     let harness = Harness::start().await;
     let error = start_broker(harness.dir.path(), &[])
         .await
@@ -37,7 +37,7 @@ async fn a_directory_in_use_is_refused_by_name() {
 }
 
 #[tokio::test]
-async fn a_stop_unlocks_the_directory_although_a_thread_is_late() {
+async fn a_stop_unlocks_the_directory_despite_a_slow_thread() {
     let Harness { dir, broker, .. } = Harness::start().await;
     let held = broker.facade().clone();
     std::thread::spawn(move || {
@@ -50,7 +50,7 @@ async fn a_stop_unlocks_the_directory_although_a_thread_is_late() {
 }
 
 #[tokio::test]
-async fn an_unformed_directory_says_how_to_form_it() {
+async fn an_unformed_directory_reports_how_to_form_it() {
     let dir = tempfile::tempdir().unwrap();
     let error = start_broker(dir.path(), &[("form", "false")])
         .await
@@ -60,7 +60,7 @@ async fn an_unformed_directory_says_how_to_form_it() {
 }
 
 #[tokio::test]
-async fn damaged_metadata_refuses_to_start_and_names_the_file() {
+async fn damaged_metadata_prevents_startup_and_names_the_file() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let Harness { dir, broker, .. } = harness;
@@ -86,7 +86,7 @@ async fn damaged_metadata_refuses_to_start_and_names_the_file() {
 }
 
 #[tokio::test]
-async fn a_deletion_of_which_only_the_confirmation_was_lost_is_confirmed_after_a_restart() {
+async fn an_unconfirmed_topic_deletion_is_confirmed_after_a_restart() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let Harness { dir, broker, .. } = harness;
@@ -109,7 +109,7 @@ async fn a_deletion_of_which_only_the_confirmation_was_lost_is_confirmed_after_a
 }
 
 #[tokio::test]
-async fn health_is_good_and_says_so() {
+async fn a_healthy_broker_reports_healthy() {
     let mut harness = Harness::start().await;
     let health = harness
         .cluster
@@ -127,7 +127,7 @@ async fn health_is_good_and_says_so() {
 }
 
 #[tokio::test]
-async fn metadata_is_watched_from_the_first_state_on() {
+async fn a_metadata_watch_starts_with_the_current_state() {
     let mut harness = Harness::start().await;
     let request = v1::WatchMetadataRequest::default();
     let mut stream = harness
@@ -149,7 +149,7 @@ async fn metadata_is_watched_from_the_first_state_on() {
 }
 
 #[tokio::test]
-async fn a_stop_tells_streams_and_ends_within_its_grace() {
+async fn a_stop_notifies_streams_and_finishes_within_the_grace_period() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let subscription = v1::Subscription {
@@ -208,7 +208,7 @@ async fn findings(harness: &mut Harness) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn damage_that_a_reader_meets_is_a_finding_and_the_rest_is_served() {
+async fn damage_found_by_a_reader_raises_a_finding_and_the_rest_is_served() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     for value in ["a", "b", "c"] {
@@ -249,7 +249,7 @@ async fn damage_that_a_reader_meets_is_a_finding_and_the_rest_is_served() {
 }
 
 #[tokio::test]
-async fn a_log_cut_short_after_its_marks_were_removed_is_never_called_a_torn_tail() {
+async fn a_truncated_log_without_sync_marks_is_never_treated_as_a_torn_tail() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     for value in ["a", "b", "c"] {
@@ -262,15 +262,15 @@ async fn a_log_cut_short_after_its_marks_were_removed_is_never_called_a_torn_tai
     let bytes = std::fs::read(&path).unwrap();
     std::fs::write(&path, &bytes[..bytes.len() - 10]).unwrap();
     let mut harness = Harness::start_on(dir, &[]).await;
-    let found = findings(&mut harness).await;
+    let reasons = findings(&mut harness).await;
     assert!(
-        found.contains(&"SYNC_MARKS_MISSING".to_owned()),
-        "{found:?}"
+        reasons.contains(&"SYNC_MARKS_MISSING".to_owned()),
+        "{reasons:?}"
     );
     assert!(
-        found.contains(&"DATA_LOSS_POSSIBLE".to_owned()),
-        "{found:?}"
+        reasons.contains(&"DATA_LOSS_POSSIBLE".to_owned()),
+        "{reasons:?}"
     );
-    assert!(!found.contains(&"LOG_CUT".to_owned()), "{found:?}");
+    assert!(!reasons.contains(&"LOG_CUT".to_owned()), "{reasons:?}");
     assert_eq!(harness.values("t", 0).await, ["a", "b"]);
 }

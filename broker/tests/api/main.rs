@@ -15,8 +15,7 @@ mod chart;
 mod classic_groups;
 mod cluster;
 mod consume;
-mod door;
-mod foreign;
+mod generated_clients;
 mod group_memory;
 mod groups;
 mod internal;
@@ -28,6 +27,7 @@ mod operations;
 #[path = "../../../e2e/src/port.rs"]
 pub mod port;
 mod produce;
+mod proxy;
 mod repair;
 mod restore;
 #[path = "../s3_server/mod.rs"]
@@ -75,22 +75,22 @@ impl Harness {
     }
 
     async fn start_on(dir: TempDir, settings: &[(&str, &str)]) -> Harness {
-        Harness::start_changed(dir, settings, |_| {}).await
+        Harness::start_with_overrides(dir, settings, |_| {}).await
     }
 
     /// Starts a broker after `change` has modified settings that a configuration file cannot
     /// express.
-    async fn start_changed(
+    async fn start_with_overrides(
         dir: TempDir,
         settings: &[(&str, &str)],
         change: impl FnOnce(&mut Settings),
     ) -> Harness {
         let mut settings = broker_settings(dir.path(), settings).unwrap();
         change(&mut settings);
-        Harness::of(dir, headwater_broker::start(settings).await.unwrap()).await
+        Harness::connect(dir, headwater_broker::start(settings).await.unwrap()).await
     }
 
-    async fn of(dir: TempDir, broker: Running) -> Harness {
+    async fn connect(dir: TempDir, broker: Running) -> Harness {
         let address = format!("http://{}", broker.client_address());
         let channel = Channel::from_shared(address)
             .unwrap()
@@ -151,11 +151,11 @@ impl Harness {
 
     async fn create_replicated(&mut self, name: &str, partitions: i32, replication_factor: i32) {
         let topic = message!(Topic {
-            name: name,
-            partitions: partitions,
-            replication_factor: replication_factor
+            name,
+            partitions,
+            replication_factor
         });
-        let request = message!(CreateTopicRequest { topic: topic });
+        let request = message!(CreateTopicRequest { topic });
         self.topics.create_topic(request).await.unwrap();
     }
 

@@ -7,7 +7,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use super::chart::{self, Query, Scraped};
-use super::cluster::{empty, start, wait};
+use super::cluster::{empty_dir, start, wait_for_partitions};
 use super::*;
 
 impl Harness {
@@ -18,13 +18,13 @@ impl Harness {
             .unwrap();
         let request = "GET /metrics HTTP/1.0\r\n\r\n";
         stream.write_all(request.as_bytes()).await.unwrap();
-        let mut answer = String::new();
-        stream.read_to_string(&mut answer).await.unwrap();
-        answer.split_once("\r\n\r\n").unwrap().1.to_owned()
+        let mut response = String::new();
+        stream.read_to_string(&mut response).await.unwrap();
+        response.split_once("\r\n\r\n").unwrap().1.to_owned()
     }
 
     /// Waits until a single scrape contains all these samples.
-    async fn reports(&self, samples: &[&str]) {
+    async fn await_samples(&self, samples: &[&str]) {
         Wait::seconds(60)
             .until("all samples are reported", async || {
                 let text = self.scrape().await;
@@ -47,7 +47,7 @@ async fn the_chart_uses_only_metrics_and_labels_that_a_broker_exposes() {
     let beyond_the_end = harness.fetch("orders", 0, offset(9)).await.unwrap();
     assert!(beyond_the_end.error.is_some());
     harness
-        .reports(&["brokers 1", "quorum_has_leader 1", "leaders 1"])
+        .await_samples(&["brokers 1", "quorum_has_leader 1", "leaders 1"])
         .await;
     // The broker measures the lag of real groups only every 15 seconds.
     let group = GroupTopic {
@@ -57,7 +57,7 @@ async fn the_chart_uses_only_metrics_and_labels_that_a_broker_exposes() {
     };
     let groups = &harness.broker.metrics().groups;
     let text = loop {
-        groups.show(1, [(group.clone(), GroupLag::default())].into());
+        groups.update(1, [(group.clone(), GroupLag::default())].into());
         let text = harness.scrape().await;
         if text.matches("\"billing\"").count() >= 2 {
             break text;
@@ -76,7 +76,7 @@ async fn the_chart_uses_only_metrics_and_labels_that_a_broker_exposes() {
 }
 
 #[test]
-fn the_comparison_finds_wrong_metrics_labels_and_values() {
+fn the_query_check_detects_wrong_metrics_labels_and_values() {
     let scraped = Scraped::new("lag{pod=\"x\",group=\"a\"} 1\n", &["pod"]);
     for (expr, text, expected) in [
         ("max by (exported_pod) (lag{pod=\"$pod\"})", "", None),
@@ -102,7 +102,7 @@ fn the_comparison_finds_wrong_metrics_labels_and_values() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn metrics_show_a_stopped_broker_and_then_the_lost_quorum() {
-    let mut brokers = start(vec![empty(), empty(), empty()]).await;
+    let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
     for (name, partitions, replicas, minimum) in
         [("single", 3, 1, 1), ("strict", 2, 3, 3), ("usual", 4, 3, 2)]
     {
@@ -121,7 +121,7 @@ async fn metrics_show_a_stopped_broker_and_then_the_lost_quorum() {
             validate_only: false,
         };
         brokers[0].topics.create_topic(request).await.unwrap();
-        wait(&brokers[0], name, |partition| {
+        wait_for_partitions(&brokers[0], name, |partition| {
             partition.isr.len() == replicas as usize
         })
         .await;
@@ -134,7 +134,7 @@ async fn metrics_show_a_stopped_broker_and_then_the_lost_quorum() {
         "partitions_below_min_in_sync 0",
         "partitions_under_replicated 0",
     ];
-    brokers[0].reports(&healthy).await;
+    brokers[0].await_samples(&healthy).await;
 
     brokers.remove(2).broker.stop().await.unwrap();
     let degraded = [
@@ -146,17 +146,19 @@ async fn metrics_show_a_stopped_broker_and_then_the_lost_quorum() {
         "findings_by_reason{reason=\"NO_LEADER\",severity=\"critical\"} 1",
     ];
     for broker in &brokers {
-        broker.reports(&degraded).await;
+        broker.await_samples(&degraded).await;
     }
 
     brokers.remove(1).broker.stop().await.unwrap();
-    brokers[0].reports(&["quorum_has_leader 0"]).await;
+    brokers[0].await_samples(&["quorum_has_leader 0"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lag_counts_partitions_that_the_coordinator_does_not_hold() {
-    let mut brokers = start(vec![empty(), empty()]).await;
-    brokers[0].reports(&["brokers 2", "brokers_fenced 0"]).await;
+    let mut brokers = start(vec![empty_dir(), empty_dir()]).await;
+    brokers[0]
+        .await_samples(&["brokers 2", "brokers_fenced 0"])
+        .await;
     let topic = Some(v1::Topic {
         name: "single".to_owned(),
         partitions: 2,
@@ -171,7 +173,7 @@ async fn lag_counts_partitions_that_the_coordinator_does_not_hold() {
         })
         .await
         .unwrap();
-    wait(&brokers[1], "single", |_| true).await;
+    wait_for_partitions(&brokers[1], "single", |_| true).await;
     let mut commit = v1::CommitOffsetsRequest {
         group: "billing".to_owned(),
         ..Default::default()
@@ -194,8 +196,8 @@ async fn lag_counts_partitions_that_the_coordinator_does_not_hold() {
     let lag =
         [r#"group_lag_records{namespace="default",group="billing",topic="default/single"} 4"#];
     tokio::select! {
-        () = brokers[0].reports(&lag) => {}
-        () = brokers[1].reports(&lag) => {}
+        () = brokers[0].await_samples(&lag) => {}
+        () = brokers[1].await_samples(&lag) => {}
     }
 }
 
@@ -209,5 +211,5 @@ async fn the_http_port_responds_while_the_client_ports_are_at_their_limit() {
     }
     // The harness holds one connection.
     let samples = ["connections 20", "connections_refused_total 11"];
-    harness.reports(&samples).await;
+    harness.await_samples(&samples).await;
 }

@@ -27,12 +27,12 @@ pub(super) fn copy(from: &Path, to: &Path) {
 }
 
 #[tokio::test]
-async fn a_directory_of_version_0_1_opens_and_serves_what_is_in_it() {
-    opens(&[("form", "false")]).await;
+async fn a_version_0_1_directory_opens_and_serves_its_records() {
+    open_and_verify(&[("form", "false")]).await;
 }
 
 #[tokio::test]
-async fn it_gets_a_tier_as_well() {
+async fn a_version_0_1_directory_can_be_tiered() {
     let settings = [
         ("form", "false"),
         ("tier.url", "fs:"),
@@ -41,7 +41,7 @@ async fn it_gets_a_tier_as_well() {
         ("topics.segment_bytes", "64KiB"),
         ("topics.message_bytes_max", "64KiB"),
     ];
-    let mut harness = opens(&settings).await;
+    let mut harness = open_and_verify(&settings).await;
     let many: Vec<String> = (0..200)
         .map(|n| format!("{n}-{}", "x".repeat(1_000)))
         .collect();
@@ -107,7 +107,7 @@ async fn a_killed_broker_of_level_2_opens_with_its_journal_its_tier_and_its_prod
     // The producer `till-1` missed its last response. Its retry is detected as a duplicate, and its
     // name maps to the same producer id.
     let till = v1::Producer { id: 1001, epoch: 0 };
-    let again = v1::ProduceRequest {
+    let retry = v1::ProduceRequest {
         topic: "kept".to_owned(),
         partition: Some(0),
         producer: Some(till),
@@ -120,7 +120,7 @@ async fn a_killed_broker_of_level_2_opens_with_its_journal_its_tier_and_its_prod
         }],
         ..v1::ProduceRequest::default()
     };
-    let acks = harness.producer.produce(again).await.unwrap().into_inner();
+    let acks = harness.producer.produce(retry).await.unwrap().into_inner();
     assert_eq!(acks.acks[0].base_offset, 286);
     assert!(acks.acks[0].duplicate, "{acks:?}");
     let named = v1::InitProducerRequest {
@@ -150,20 +150,24 @@ async fn a_killed_broker_of_level_3_opens_with_its_groups() {
     let mut groups = GroupServiceClient::new(harness.channel.clone());
     // The Kafka client was still a member when the broker was killed.
     for (group, members) in [("native", 0), ("classic", 1)] {
-        let asked = v1::GetGroupRequest {
+        let request = v1::GetGroupRequest {
             namespace: "default".to_owned(),
             group: group.to_owned(),
         };
-        let found = groups.get_group(asked).await.unwrap().into_inner();
-        assert_eq!(found.members.len(), members, "{found:?}");
-        let lags: Vec<_> = found.partitions.iter().map(|place| place.lag).collect();
-        assert_eq!(lags, [Some(0), Some(0)], "{found:?}");
+        let response = groups.get_group(request).await.unwrap().into_inner();
+        assert_eq!(response.members.len(), members, "{response:?}");
+        let lags: Vec<_> = response
+            .partitions
+            .iter()
+            .map(|partition| partition.lag)
+            .collect();
+        assert_eq!(lags, [Some(0), Some(0)], "{response:?}");
     }
     harness.broker.stop().await.unwrap();
 }
 
 /// Opens the version 0.1 directory, verifies its contents and writes one record.
-async fn opens(settings: &[(&str, &str)]) -> Harness {
+async fn open_and_verify(settings: &[(&str, &str)]) -> Harness {
     let mut harness = Harness::start_on(fixture("data-0.1"), settings).await;
     let topics = harness
         .topics

@@ -7,15 +7,15 @@ use headwater_wait::{Wait, observe};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-use super::cluster::{empty, join, own, start, values, wait};
+use super::cluster::{broker_id, empty_dir, join, start, values, wait_for_partitions};
 use super::*;
 
 const PARTITIONS: i32 = 3;
 
 /// Starts three brokers and creates a topic with replication factor 2.
-async fn cluster() -> Vec<Harness> {
-    let mut brokers = start(vec![empty(), empty(), empty()]).await;
-    until(&brokers[0], |image| {
+async fn start_cluster_with_topic() -> Vec<Harness> {
+    let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
+    await_image(&brokers[0], |image| {
         image.brokers().all(|broker| !broker.fenced)
     })
     .await;
@@ -30,18 +30,18 @@ async fn cluster() -> Vec<Harness> {
         validate_only: false,
     };
     brokers[0].topics.create_topic(create).await.unwrap();
-    wait(&brokers[0], "orders", |partition| partition.isr.len() == 2).await;
+    wait_for_partitions(&brokers[0], "orders", |partition| partition.isr.len() == 2).await;
     brokers
 }
 
 /// Waits until a broker's metadata image satisfies the predicate.
-async fn until(harness: &Harness, is_so: impl Fn(&Image) -> bool) {
+async fn await_image(harness: &Harness, predicate: impl Fn(&Image) -> bool) {
     let broker = harness.broker.facade();
     Wait::seconds(30)
         .every_ms(20)
         .until("a change of the metadata", async || {
             let (image, quorum) = (broker.image(), broker.quorum());
-            if is_so(&image) {
+            if predicate(&image) {
                 return Ok(());
             }
             let brokers: Vec<_> = image.brokers().collect();
@@ -57,23 +57,26 @@ async fn produce(brokers: &mut [Harness], value: &str) {
         let image = brokers[0].broker.image();
         let topic = image.topics().next().unwrap();
         let leader = topic.partitions[partition as usize].leader;
-        until_leads(brokers, partition, leader.unwrap()).await;
+        await_leadership(brokers, partition, leader.unwrap()).await;
         let leader = brokers
             .iter_mut()
-            .find(|broker| Some(own(broker)) == leader);
+            .find(|broker| Some(broker_id(broker)) == leader);
         leader.unwrap().produce("orders", partition, &[value]).await;
     }
 }
 
 /// Waits until a broker knows that it leads the partition.
-async fn until_leads(brokers: &[Harness], partition: i32, leader: BrokerId) {
+async fn await_leadership(brokers: &[Harness], partition: i32, leader: BrokerId) {
     let leads = |image: &Image| {
         let topic = image.topics().next().unwrap();
         topic.partitions[partition as usize].leader == Some(leader)
     };
-    let broker = brokers.iter().find(|broker| own(broker) == leader).unwrap();
-    until(broker, leads).await;
-    broker.broker.metadata().carried_out().await;
+    let broker = brokers
+        .iter()
+        .find(|broker| broker_id(broker) == leader)
+        .unwrap();
+    await_image(broker, leads).await;
+    broker.broker.metadata().reconciled().await;
 }
 
 fn leads(broker: BrokerId) -> impl Fn(&Partition) -> bool {
@@ -81,10 +84,10 @@ fn leads(broker: BrokerId) -> impl Fn(&Partition) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_broker_is_drained_comes_back_and_leaves_and_no_record_is_lost() {
-    let mut brokers = cluster().await;
+async fn draining_undraining_and_decommissioning_a_broker_loses_no_record() {
+    let mut brokers = start_cluster_with_topic().await;
     produce(&mut brokers, "a").await;
-    let last = own(&brokers[2]);
+    let last = broker_id(&brokers[2]);
     let broker_id = last.0 as i32;
     let led = |image: &Image| {
         let partitions = image.topics().next().unwrap().partitions.clone();
@@ -102,7 +105,7 @@ async fn a_broker_is_drained_comes_back_and_leaves_and_no_record_is_lost() {
     assert_eq!(led(&brokers[0].broker.image()), 1, "nothing has happened");
     // Any broker accepts the request.
     brokers[1].cluster.drain_broker(drain(false)).await.unwrap();
-    until(&brokers[0], |image| led(image) == 0).await;
+    await_image(&brokers[0], |image| led(image) == 0).await;
     produce(&mut brokers, "b").await;
 
     let undrain = v1::UndrainBrokerRequest {
@@ -110,7 +113,7 @@ async fn a_broker_is_drained_comes_back_and_leaves_and_no_record_is_lost() {
         validate_only: false,
     };
     brokers[0].cluster.undrain_broker(undrain).await.unwrap();
-    until(&brokers[0], |image| led(image) == 1).await;
+    await_image(&brokers[0], |image| led(image) == 1).await;
     produce(&mut brokers, "c").await;
 
     let leave = v1::DecommissionBrokerRequest {
@@ -119,23 +122,23 @@ async fn a_broker_is_drained_comes_back_and_leaves_and_no_record_is_lost() {
     };
     brokers[2].cluster.decommission_broker(leave).await.unwrap();
     for broker in &brokers {
-        until(broker, |image| image.broker(last).is_none()).await;
+        await_image(broker, |image| image.broker(last).is_none()).await;
     }
     let findings = brokers[2].broker.facade().all_findings();
-    let is_told = |finding: &headwater_broker::findings::Finding| {
+    let is_retired_finding = |finding: &headwater_broker::findings::Finding| {
         finding.reason == FindingReason::BrokerRetired
     };
-    assert!(findings.iter().any(is_told), "{findings:?}");
+    assert!(findings.iter().any(is_retired_finding), "{findings:?}");
     produce(&mut brokers, "d").await;
     let first = brokers[0].broker.internal_address().unwrap().to_string();
-    check_that_it_stays_out(brokers.pop().unwrap(), &first).await;
+    assert_retired_broker_stays_unready(brokers.pop().unwrap(), &first).await;
     let mut expected = ["a", "b", "c", "d"].repeat(PARTITIONS as usize);
     expected.sort_unstable();
     assert_eq!(values(&mut brokers, "orders", PARTITIONS).await, expected);
 }
 
 /// Restarts a retired broker and asserts that it keeps running but never becomes ready.
-async fn check_that_it_stays_out(retired: Harness, first: &str) {
+async fn assert_retired_broker_stays_unready(retired: Harness, first: &str) {
     let Harness { dir, broker, .. } = retired;
     let http = broker.http_address().to_string();
     broker.stop().await.unwrap();
@@ -149,36 +152,37 @@ async fn check_that_it_stays_out(retired: Harness, first: &str) {
         ("internal.secret_file", &secret),
     ];
     let started = start_broker(dir.path(), &settings);
-    let told = Wait::seconds(60)
-        .every_ms(100)
-        .until("it reports its decommission", async || {
-            observe(get(&http, "/readyz").await, |answer| {
-                answer.contains("was decommissioned")
-            })
-        });
+    let reported =
+        Wait::seconds(60)
+            .every_ms(100)
+            .until("it reports its decommission", async || {
+                observe(get(&http, "/readyz").await, |response| {
+                    response.contains("was decommissioned")
+                })
+            });
     tokio::select! {
         started = started => panic!("it started: {}", started.is_ok()),
-        _ = told => {}
+        _ = reported => {}
     }
 }
 
 /// Returns the response to an HTTP GET, or an empty string if nothing is listening.
 async fn get(address: &str, path: &str) -> String {
-    let mut answer = String::new();
+    let mut response = String::new();
     if let Ok(mut stream) = TcpStream::connect(address).await {
         let request = format!("GET {path} HTTP/1.1\r\nhost: broker\r\nconnection: close\r\n\r\n");
         stream.write_all(request.as_bytes()).await.unwrap();
-        drop(stream.read_to_string(&mut answer).await);
+        drop(stream.read_to_string(&mut response).await);
     }
-    answer
+    response
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_replacement_of_a_lost_disk_gets_its_replicas_and_the_rest_is_balanced() {
-    let mut brokers = cluster().await;
+async fn a_replacement_broker_takes_over_the_lost_replicas_and_is_rebalanced() {
+    let mut brokers = start_cluster_with_topic().await;
     produce(&mut brokers, "a").await;
     let lost = brokers.pop().unwrap();
-    let old = own(&lost);
+    let old = broker_id(&lost);
     lost.broker.stop().await.unwrap();
     produce(&mut brokers, "b").await;
     let replace = v1::ReplaceBrokerRequest {
@@ -191,20 +195,20 @@ async fn the_replacement_of_a_lost_disk_gets_its_replicas_and_the_rest_is_balanc
         0,
         "no replacement has joined yet"
     );
-    let leaves = |image: &Image| image.broker(old).unwrap().admin_state == AdminState::Leaving;
-    until(&brokers[0], leaves).await;
+    let is_leaving = |image: &Image| image.broker(old).unwrap().admin_state == AdminState::Leaving;
+    await_image(&brokers[0], is_leaving).await;
 
     let first = brokers[0].broker.internal_address().unwrap().to_string();
     brokers.push(join(&first, "broker-2").await);
-    let new = own(&brokers[2]);
-    until(&brokers[0], |image| {
+    let new = broker_id(&brokers[2]);
+    await_image(&brokers[0], |image| {
         image.broker(new).is_some_and(|new| !new.fenced)
     })
     .await;
     let replaced = brokers[0].cluster.replace_broker(replace).await.unwrap();
     assert_eq!(replaced.into_inner().replacement_id, new.0 as i32);
-    until(&brokers[0], |image| image.broker(old).is_none()).await;
-    wait(&brokers[0], "orders", |partition| partition.isr.len() == 2).await;
+    await_image(&brokers[0], |image| image.broker(old).is_none()).await;
+    wait_for_partitions(&brokers[0], "orders", |partition| partition.isr.len() == 2).await;
     let balance = v1::RebalancePartitionsRequest {
         validate_only: false,
     };
@@ -217,7 +221,7 @@ async fn the_replacement_of_a_lost_disk_gets_its_replicas_and_the_rest_is_balanc
         let partitions = &image.topics().next().unwrap().partitions;
         partitions.iter().filter(|one| leads(new)(one)).count() == 1
     };
-    until(&brokers[0], leads_one).await;
+    await_image(&brokers[0], leads_one).await;
     produce(&mut brokers, "c").await;
     let mut expected = ["a", "b", "c"].repeat(PARTITIONS as usize);
     expected.sort_unstable();

@@ -23,17 +23,17 @@ pub(super) async fn stream(
         })
         .collect::<Vec<_>>();
     let requests = tokio_stream::iter(messages);
-    let mut answers = harness
+    let mut responses = harness
         .producer
         .produce_stream(requests)
         .await
         .unwrap()
         .into_inner();
     let mut acks = Vec::new();
-    while let Some(answer) = answers.next().await {
-        match answer.unwrap().message.unwrap() {
+    while let Some(response) = responses.next().await {
+        match response.unwrap().message.unwrap() {
             BrokerMessage::Opened(opened) => assert!(opened.credit_bytes > 0),
-            BrokerMessage::Acks(some) => acks.extend(some.acks),
+            BrokerMessage::Acks(batch_acks) => acks.extend(batch_acks.acks),
             BrokerMessage::Draining(_) => panic!("the broker is not being stopped"),
         }
     }
@@ -57,7 +57,7 @@ pub(super) fn streamed(request_seq: i64, values: &[&str]) -> v1::ProduceStreamBa
 }
 
 #[tokio::test]
-async fn records_come_back_in_order_with_keys_headers_and_times() {
+async fn records_round_trip_with_keys_headers_and_timestamps() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let sent = v1::Record {
@@ -134,7 +134,7 @@ async fn a_stream_acknowledges_every_batch_in_order() {
 }
 
 #[tokio::test]
-async fn after_a_refused_batch_only_a_higher_window_goes_on() {
+async fn after_a_rejected_batch_only_a_higher_window_is_accepted() {
     let mut harness = Harness::start().await;
     harness.create("t", 2).await;
     let mut corrupt = streamed(1, &["x"]);
@@ -185,7 +185,7 @@ async fn an_unknown_topic_on_a_stream_fails_its_batches_and_no_others() {
 }
 
 #[tokio::test]
-async fn an_idempotent_retry_is_stored_once_and_says_so() {
+async fn an_idempotent_retry_is_stored_once_and_flagged_as_a_duplicate() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let producer = harness
@@ -237,10 +237,10 @@ async fn an_idempotent_retry_is_stored_once_and_says_so() {
 }
 
 #[tokio::test]
-async fn plain_records_without_a_time_are_sent_again_without_harm() {
+async fn retrying_plain_records_without_timestamps_is_deduplicated() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
-    let of = |value: &str| ProduceRequest {
+    let request = |value: &str| ProduceRequest {
         topic: "t".to_owned(),
         partition: Some(0),
         records: vec![record(value)],
@@ -250,26 +250,30 @@ async fn plain_records_without_a_time_are_sent_again_without_harm() {
     };
     let mut acks = Vec::new();
     for _ in 0..2 {
-        let answer = harness.producer.produce(of("once")).await.unwrap();
-        acks.extend(answer.into_inner().acks);
+        let response = harness.producer.produce(request("once")).await.unwrap();
+        acks.extend(response.into_inner().acks);
         // Make the retry arrive at a later timestamp.
         while std::time::UNIX_EPOCH.elapsed().unwrap().as_millis() as i64 <= acks[0].append_time_ms
         {
             tokio::task::yield_now().await;
         }
     }
-    let told: Vec<_> = acks
+    let outcomes: Vec<_> = acks
         .iter()
         .map(|ack| (ack.base_offset, ack.duplicate))
         .collect();
-    assert_eq!(told, [(0, false), (0, true)]);
-    let status = harness.producer.produce(of("another")).await.unwrap_err();
+    assert_eq!(outcomes, [(0, false), (0, true)]);
+    let status = harness
+        .producer
+        .produce(request("another"))
+        .await
+        .unwrap_err();
     assert_eq!(reason(&status), "SEQUENCE_REUSED");
     assert_eq!(harness.values("t", 0).await, ["once"]);
 }
 
 #[tokio::test]
-async fn a_conditional_append_names_the_actual_offset() {
+async fn a_failed_conditional_append_reports_the_actual_offset() {
     let mut harness = Harness::start().await;
     harness.create("t", 1).await;
     let request = |expected| ProduceRequest {

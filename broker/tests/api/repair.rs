@@ -12,7 +12,9 @@ use headwater_core::metadata::{Partition, REPAIR_LEVEL, Topic};
 use headwater_log::{Journal, Log, OsDisk};
 use headwater_wait::Wait;
 
-use super::cluster::{empty, lose_power, own, start, votes, wait};
+use super::cluster::{
+    broker_id, empty_dir, lose_power, start, wait_for_partitions, wait_for_voters,
+};
 use super::old_data::{copy, fixture};
 use super::*;
 
@@ -21,20 +23,20 @@ const VALUES: [&str; 3] = ["first", "second", "third"];
 /// Creates topic `t` with one batch for each of `VALUES`. Returns its leader's index in `brokers`.
 async fn fill(brokers: &mut [Harness]) -> usize {
     brokers[0].create("t", 1).await;
-    all_in_sync(brokers).await;
+    wait_for_full_isr(brokers).await;
     for value in VALUES {
         brokers[0].produce("t", 0, &[value]).await;
     }
     let leader = partition(&brokers[0]).leader;
     brokers
         .iter()
-        .position(|broker| Some(own(broker)) == leader)
+        .position(|broker| Some(broker_id(broker)) == leader)
         .unwrap()
 }
 
-async fn all_in_sync(brokers: &[Harness]) {
+async fn wait_for_full_isr(brokers: &[Harness]) {
     for broker in brokers {
-        wait(broker, "t", |partition| partition.isr.len() == 3).await;
+        wait_for_partitions(broker, "t", |partition| partition.isr.len() == 3).await;
     }
 }
 
@@ -62,12 +64,12 @@ fn segment(harness: &Harness) -> PathBuf {
 /// Corrupts one byte of the second value. Returns whether the file contains it.
 fn damage(path: &Path) -> bool {
     let bytes = fs::read(path).unwrap();
-    let at = bytes.windows(6).rposition(|some| some == b"second");
+    let at = bytes.windows(6).rposition(|window| window == b"second");
     let file = fs::OpenOptions::new().write(true).open(path).unwrap();
     at.is_some_and(|at| file.write_all_at(b"x", at as u64).is_ok())
 }
 
-fn has(harness: &Harness, reason: FindingReason) -> bool {
+fn has_finding(harness: &Harness, reason: FindingReason) -> bool {
     let findings = harness.broker.facade().all_findings();
     findings.iter().any(|finding| finding.reason == reason)
 }
@@ -85,77 +87,77 @@ async fn stop(brokers: Vec<Harness>) -> Vec<TempDir> {
 
 /// The cluster starts below the feature level that repairs need.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_that_finds_damage_gives_way_and_is_rebuilt() {
+async fn a_leader_that_finds_damage_steps_down_and_is_rebuilt() {
     let dirs = ["1", "2", "3"].map(|broker| fixture(&format!("data-0.1-level-5/{broker}")));
     let mut brokers = start(dirs.into()).await;
     let leader = fill(&mut brokers).await;
     let (path, before) = (segment(&brokers[leader]), partition(&brokers[leader]));
-    let sound = fs::read(&path).unwrap();
+    let intact = fs::read(&path).unwrap();
     assert!(damage(&path));
 
-    let refused = brokers[leader].fetch("t", 0, offset(1)).await.unwrap();
+    let rejected = brokers[leader].fetch("t", 0, offset(1)).await.unwrap();
     assert_eq!(
-        refused.error.unwrap().reason,
+        rejected.error.unwrap().reason,
         "PARTITION_OFFLINE",
         "a reader must not skip the range"
     );
-    let is_back = |now: &Partition| now.leader != before.leader && now.isr.len() == 3;
+    let is_repaired = |now: &Partition| now.leader != before.leader && now.isr.len() == 3;
     for broker in &brokers {
-        wait(broker, "t", is_back).await;
+        wait_for_partitions(broker, "t", is_repaired).await;
     }
-    assert_eq!(fs::read(&path).unwrap(), sound);
+    assert_eq!(fs::read(&path).unwrap(), intact);
     assert!(brokers[leader].broker.image().feature_level() >= REPAIR_LEVEL);
-    assert!(has(&brokers[leader], FindingReason::ReplicaRebuilt));
-    assert!(!has(&brokers[leader], FindingReason::DataLoss));
+    assert!(has_finding(&brokers[leader], FindingReason::ReplicaRebuilt));
+    assert!(!has_finding(&brokers[leader], FindingReason::DataLoss));
     assert_eq!(brokers[leader].values("t", 0).await, VALUES);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_whose_log_does_not_open_gives_way_and_returns_after_a_restart() {
-    let mut brokers = start(vec![empty(), empty(), empty()]).await;
+async fn a_leader_whose_log_does_not_open_steps_down_and_returns_after_a_restart() {
+    let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
     // A regular file at the path of the topics directory prevents the topic's files from being
     // created.
     let topics = brokers[0].dir.path().join("topics");
     drop(fs::remove_dir(&topics));
     fs::write(&topics, "").unwrap();
     brokers[1].create("t", 1).await;
-    let broken = own(&brokers[0]);
+    let broken = broker_id(&brokers[0]);
     assert_eq!(
         partition(&brokers[1]).replicas[0],
         broken,
         "it is the preferred leader"
     );
     for broker in &brokers {
-        wait(broker, "t", |partition| partition.offline == [broken]).await;
-        broker.broker.metadata().carried_out().await;
+        wait_for_partitions(broker, "t", |partition| partition.offline == [broken]).await;
+        broker.broker.metadata().reconciled().await;
     }
     brokers[1].produce("t", 0, &VALUES).await;
 
     let dirs = stop(brokers).await;
     fs::remove_file(&topics).unwrap();
     let mut brokers = start(dirs).await;
-    all_in_sync(&brokers).await;
+    wait_for_full_isr(&brokers).await;
     assert_eq!(brokers[0].values("t", 0).await, VALUES);
 }
 
 /// If it were elected with a shortened log, the other replica would truncate its own to match.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_replica_is_not_elected_after_a_power_cut_that_damaged_its_journal() {
-    let mut brokers = start(vec![empty(), empty(), empty()]).await;
-    votes(&brokers[0], [1, 2, 3]).await;
+async fn a_replica_is_not_elected_after_a_power_failure_that_damaged_its_journal() {
+    let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
+    wait_for_voters(&brokers[0], [1, 2, 3]).await;
     brokers[0].create_replicated("t", 1, 2).await;
-    let (leader, follower) = (own(&brokers[0]), own(&brokers[2]));
+    let (leader, follower) = (broker_id(&brokers[0]), broker_id(&brokers[2]));
     let moved = message!(MovePartitionRequest {
         topic: "t",
         replicas: [leader.0 as i32, follower.0 as i32]
     });
     brokers[0].cluster.move_partition(moved).await.unwrap();
-    wait(&brokers[0], "t", |partition| {
+    wait_for_partitions(&brokers[0], "t", |partition| {
         partition.replicas == [leader, follower] && partition.moving_to.is_empty()
     })
     .await;
     brokers.remove(2).broker.stop().await.unwrap();
-    wait(&brokers[0], "t", |partition| partition.isr == [leader]).await;
+    wait_for_partitions(&brokers[0], "t", |partition| partition.isr == [leader]).await;
 
     // A checkpoint before the copy makes the damaged frame obsolete.
     let crash = async || {
@@ -163,9 +165,9 @@ async fn a_replica_is_not_elected_after_a_power_cut_that_damaged_its_journal() {
             brokers[0].produce("t", 0, &[value]).await;
         }
         let images = [0, 1].map(|number| {
-            let image = empty();
+            let image = empty_dir();
             copy(brokers[number].dir.path(), image.path());
-            lose_power(image.path(), own(&brokers[number]));
+            lose_power(image.path(), broker_id(&brokers[number]));
             image
         });
         for journal in fs::read_dir(images[0].path().join("journal")).unwrap() {
@@ -180,13 +182,13 @@ async fn a_replica_is_not_elected_after_a_power_cut_that_damaged_its_journal() {
     stop(brokers).await;
 
     let brokers = start(images.into()).await;
-    assert!(has(&brokers[0], FindingReason::JournalDamaged));
+    assert!(has_finding(&brokers[0], FindingReason::JournalDamaged));
     assert_eq!(partition(&brokers[0]).leader, None);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_was_rebuilt_under_load_leads_again() {
-    let mut brokers = start(vec![empty(), empty(), empty()]).await;
+    let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
     let leader = fill(&mut brokers).await;
     let before = partition(&brokers[leader]);
     let writers = (0..4).map(|_| {
@@ -204,20 +206,24 @@ async fn a_replica_that_was_rebuilt_under_load_leads_again() {
     let writers: Vec<_> = writers.collect();
     assert!(damage(&segment(&brokers[leader])));
     brokers[leader].fetch("t", 0, offset(1)).await.unwrap();
-    wait(&brokers[leader], "t", |now| {
+    wait_for_partitions(&brokers[leader], "t", |now| {
         now.leader != before.leader && now.isr.len() == 3
     })
     .await;
     writers.iter().for_each(|writer| writer.abort());
 
     let replicas: Vec<i32> = before.replicas.iter().map(|id| id.0 as i32).collect();
-    let back = message!(MovePartitionRequest {
+    let move_back = message!(MovePartitionRequest {
         topic: "t",
-        replicas: replicas
+        replicas
     });
-    brokers[leader].cluster.move_partition(back).await.unwrap();
-    wait(&brokers[leader], "t", |now| now.leader == before.leader).await;
-    brokers[leader].broker.metadata().carried_out().await;
+    brokers[leader]
+        .cluster
+        .move_partition(move_back)
+        .await
+        .unwrap();
+    wait_for_partitions(&brokers[leader], "t", |now| now.leader == before.leader).await;
+    brokers[leader].broker.metadata().reconciled().await;
     brokers[leader].produce("t", 0, &["last"]).await;
     assert_eq!(
         partition(&brokers[leader]).isr.len(),

@@ -13,7 +13,7 @@ mod retention;
 mod same_disk;
 mod successor;
 mod topic_settings;
-mod unfit;
+mod unusable;
 
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};
@@ -160,7 +160,7 @@ fn values(range: std::ops::Range<usize>) -> Vec<String> {
 }
 
 /// Asserts that no two objects have the same base offset, so nothing was uploaded twice.
-fn assert_no_twins(segments: &[String]) {
+fn assert_no_duplicates(segments: &[String]) {
     let upload = "-00000000-0000-0000-0000-000000000000".len();
     let ids = segments.iter().map(|key| &key[..key.len() - upload]);
     let distinct: HashSet<&str> = ids.collect();
@@ -171,9 +171,9 @@ impl Harness {
     /// Appends records in batches of ten.
     async fn fill(&mut self, topic: &str, partition: i32, range: std::ops::Range<usize>) {
         let values: Vec<String> = range.map(value).collect();
-        for some in values.chunks(10) {
-            let some: Vec<&str> = some.iter().map(String::as_str).collect();
-            self.produce(topic, partition, &some).await;
+        for chunk in values.chunks(10) {
+            let chunk: Vec<&str> = chunk.iter().map(String::as_str).collect();
+            self.produce(topic, partition, &chunk).await;
         }
     }
 
@@ -200,10 +200,12 @@ impl Harness {
     async fn settle_if(
         &mut self,
         topic: &str,
-        so: impl Fn(&v1::PartitionTierStatus) -> bool,
+        condition: impl Fn(&v1::PartitionTierStatus) -> bool,
     ) -> Vec<v1::PartitionTierStatus> {
         let is_settled = |partition: &v1::PartitionTierStatus| {
-            partition.backlog_segments == 0 && partition.uploading_segments == 0 && so(partition)
+            partition.backlog_segments == 0
+                && partition.uploading_segments == 0
+                && condition(partition)
         };
         WAIT.until("the tier settles", async || {
             observe(self.tier_of(topic).await, |status| {
@@ -215,7 +217,7 @@ impl Harness {
 
     /// Reads from `from` until an error or the end. Returns the values, the next offset and the
     /// error.
-    async fn read_on(
+    async fn read_until_error(
         &mut self,
         topic: &str,
         partition: i32,
@@ -238,10 +240,10 @@ impl Harness {
 
     /// Returns the current value of a metric without labels.
     pub(super) async fn metric(&self, name: &str) -> f64 {
-        let answer = self.scrape().await;
-        let mut samples = answer.lines().filter_map(|line| line.split_once(' '));
+        let response = self.scrape().await;
+        let mut samples = response.lines().filter_map(|line| line.split_once(' '));
         let sample = samples.find(|(sample, _)| *sample == name);
-        let (_, value) = sample.unwrap_or_else(|| panic!("no {name} in {answer}"));
+        let (_, value) = sample.unwrap_or_else(|| panic!("no {name} in {response}"));
         value.parse().unwrap()
     }
 
@@ -268,10 +270,10 @@ impl Harness {
             checksums,
             ..v1::VerifyTierRequest::default()
         };
-        let mut told = self.tier.verify_tier(request).await.unwrap().into_inner();
+        let mut events = self.tier.verify_tier(request).await.unwrap().into_inner();
         let mut problems = Vec::new();
         let mut summary = None;
-        while let Some(message) = told.message().await.unwrap() {
+        while let Some(message) = events.message().await.unwrap() {
             match message.event.unwrap() {
                 Event::Progress(_) => {}
                 Event::Problem(problem) => problems.push(problem),

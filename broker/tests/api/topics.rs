@@ -33,7 +33,7 @@ fn named(name: &str) -> v1::Topic {
 }
 
 #[tokio::test]
-async fn a_topic_shows_its_own_settings_and_those_in_force() {
+async fn topic_shows_its_overrides_and_effective_settings() {
     let mut harness = Harness::start().await;
     let config = v1::TopicConfig {
         retention_ms: Some(3_600_000),
@@ -65,16 +65,19 @@ async fn settings_change_by_mask_and_return_to_the_default() {
         ..named("t")
     };
     let topic = update(&mut harness, change, &[]).await.unwrap();
-    let own = topic.config.unwrap();
+    let overrides = topic.config.unwrap();
     assert_eq!(
-        (own.retention_ms, own.segment_bytes),
+        (overrides.retention_ms, overrides.segment_bytes),
         (Some(-1), Some(1 << 20))
     );
     let topic = update(&mut harness, named("t"), &["config.segment_bytes"])
         .await
         .unwrap();
-    let own = topic.config.unwrap();
-    assert_eq!((own.retention_ms, own.segment_bytes), (Some(-1), None));
+    let overrides = topic.config.unwrap();
+    assert_eq!(
+        (overrides.retention_ms, overrides.segment_bytes),
+        (Some(-1), None)
+    );
     let status = update(&mut harness, named("t"), &["config.nope"])
         .await
         .unwrap_err();
@@ -106,7 +109,7 @@ async fn partitions_grow_and_never_shrink() {
 }
 
 #[tokio::test]
-async fn a_topic_has_no_more_replicas_than_brokers_and_may_be_sent_back_as_it_came() {
+async fn replicas_cannot_exceed_brokers_and_an_unchanged_topic_is_accepted() {
     let mut harness = Harness::start().await;
     let topic = harness.create("t", 1).await;
     update(&mut harness, topic.clone(), &[]).await.unwrap();
@@ -126,7 +129,7 @@ async fn a_topic_has_no_more_replicas_than_brokers_and_may_be_sent_back_as_it_ca
 }
 
 #[tokio::test]
-async fn a_change_for_an_old_revision_is_refused() {
+async fn a_change_for_an_old_revision_is_rejected() {
     let mut harness = Harness::start().await;
     let topic = harness.create("t", 1).await;
     let change = |retention_ms| v1::Topic {
@@ -198,7 +201,7 @@ async fn topics_are_listed_by_namespace_page_by_page() {
 }
 
 #[tokio::test]
-async fn a_page_that_nobody_gave_out_is_refused() {
+async fn invalid_page_token_is_rejected() {
     let mut harness = Harness::start().await;
     harness.create("a/1", 1).await;
     for page_token in ["zzz", "/", "a/", "Ä/x", "a/ "] {
@@ -212,7 +215,7 @@ async fn a_page_that_nobody_gave_out_is_refused() {
 }
 
 #[tokio::test]
-async fn a_deleted_topic_is_gone_and_one_of_its_name_starts_empty() {
+async fn deleted_topic_is_gone_and_a_recreated_one_starts_empty() {
     let mut harness = Harness::start().await;
     let first = harness.create("t", 2).await;
     harness.produce("t", 0, &["old"]).await;
@@ -255,23 +258,23 @@ async fn deleted_records_are_unreadable_and_stay_so() {
             before_offset,
         }],
     };
-    let answer = harness
+    let response = harness
         .topics
         .delete_records(delete(2))
         .await
         .unwrap()
         .into_inner();
-    assert_eq!(answer.partitions[0].log_start_offset, 2);
+    assert_eq!(response.partitions[0].log_start_offset, 2);
     let data = harness.fetch("t", 0, offset(0)).await.unwrap();
     assert_eq!(data.error.unwrap().reason, "OFFSET_OUT_OF_RANGE");
-    let answer = harness
+    let response = harness
         .topics
         .delete_records(delete(9))
         .await
         .unwrap()
         .into_inner();
     assert_eq!(
-        answer.partitions[0].error.as_ref().unwrap().reason,
+        response.partitions[0].error.as_ref().unwrap().reason,
         "OFFSET_OUT_OF_RANGE"
     );
     let mut harness = harness.restart(&[]).await;

@@ -9,28 +9,28 @@ use bytes::{Bytes, BytesMut};
 use http::{HeaderName, Method, StatusCode, header};
 use serde::{Deserialize, Serialize};
 
-use super::answer::{Answer, Refused, nothing, page, with_body, xml};
-use super::fault::{Fault, Strike};
+use super::fault::{Fault, FaultKind};
 use super::request::Request;
+use super::response::{HttpResponse, S3Error, html_page, no_content, with_body, xml};
 
 /// Minimum size of every part except the last.
 const PART_BYTES_MIN: usize = 5 << 20;
 
 /// The bucket's contents and the injected faults.
 pub(super) struct State {
-    pub(super) objects: BTreeMap<String, Stored>,
+    pub(super) objects: BTreeMap<String, StoredObject>,
     pub(super) uploads: BTreeMap<String, BTreeMap<u32, Bytes>>,
     pub(super) faults: Vec<Fault>,
     pub(super) requests: BTreeMap<&'static str, u64>,
     pub(super) page_objects: usize,
     pub(super) ignores_conditions: bool,
-    /// Current and peak number of requests that [`Strike::Slow`] delays.
-    slow_now: usize,
-    pub(super) slow_at_once: usize,
-    uploads_begun: u64,
+    /// Current and peak number of requests that [`FaultKind::Slow`] delays.
+    slow_requests: usize,
+    pub(super) peak_slow_requests: usize,
+    uploads_started: u64,
 }
 
-pub(super) struct Stored {
+pub(super) struct StoredObject {
     bytes: Bytes,
     etag: String,
     modified: SystemTime,
@@ -45,78 +45,80 @@ impl Default for State {
             requests: BTreeMap::new(),
             page_objects: 1000,
             ignores_conditions: false,
-            slow_now: 0,
-            slow_at_once: 0,
-            uploads_begun: 0,
+            slow_requests: 0,
+            peak_slow_requests: 0,
+            uploads_started: 0,
         }
     }
 }
 
 /// The handler of an S3 operation.
-type Operation = fn(&mut State, &Request) -> Result<Answer, Refused>;
+type Operation = fn(&mut State, &Request) -> Result<HttpResponse, S3Error>;
 
 /// Returns the name and handler of the operation that a request invokes.
-fn operation(request: &Request) -> Result<(&'static str, Operation), Refused> {
-    let asks = |name: &str| request.query.contains_key(name);
+fn operation(request: &Request) -> Result<(&'static str, Operation), S3Error> {
+    let has_param = |name: &str| request.query.contains_key(name);
     let on_bucket = request.key.is_empty();
     Ok(match request.method {
-        Method::GET if on_bucket && asks("list-type") => ("ListObjectsV2", State::list),
-        _ if on_bucket => return Err(Refused("NotImplemented")),
+        Method::GET if on_bucket && has_param("list-type") => ("ListObjectsV2", State::list),
+        _ if on_bucket => return Err(S3Error("NotImplemented")),
         Method::GET => ("GetObject", State::get),
         Method::HEAD => ("HeadObject", State::head),
-        Method::PUT if asks("uploadId") => ("UploadPart", State::upload_part),
+        Method::PUT if has_param("uploadId") => ("UploadPart", State::upload_part),
         Method::PUT => ("PutObject", State::put_object),
-        Method::POST if asks("uploads") => ("CreateMultipartUpload", State::begin_upload),
-        Method::POST if asks("uploadId") => ("CompleteMultipartUpload", State::complete_upload),
-        Method::DELETE if asks("uploadId") => ("AbortMultipartUpload", State::abort_upload),
+        Method::POST if has_param("uploads") => ("CreateMultipartUpload", State::begin_upload),
+        Method::POST if has_param("uploadId") => {
+            ("CompleteMultipartUpload", State::complete_upload)
+        }
+        Method::DELETE if has_param("uploadId") => ("AbortMultipartUpload", State::abort_upload),
         Method::DELETE => ("DeleteObject", State::delete),
-        _ => return Err(Refused("NotImplemented")),
+        _ => return Err(S3Error("NotImplemented")),
     })
 }
 
 /// Counts the request, then applies a matching fault or executes the operation.
-pub(super) async fn answer(state: &Arc<Mutex<State>>, request: &Request) -> Answer {
-    let act = |act: Operation| {
-        let outcome = act(&mut state.lock().unwrap(), request);
-        outcome.unwrap_or_else(Answer::from)
+pub(super) async fn handle(state: &Arc<Mutex<State>>, request: &Request) -> HttpResponse {
+    let execute = |execute: Operation| {
+        let outcome = execute(&mut state.lock().unwrap(), request);
+        outcome.unwrap_or_else(HttpResponse::from)
     };
     let (name, operation) = match operation(request) {
         Ok(found) => found,
-        Err(refused) => return refused.into(),
+        Err(rejected) => return rejected.into(),
     };
     let prefix = request.query.get("prefix");
-    let about = prefix.unwrap_or(&request.key);
-    let strike = {
+    let key = prefix.unwrap_or(&request.key);
+    let fault_kind = {
         let mut state = state.lock().unwrap();
         *state.requests.entry(name).or_default() += 1;
         let mut faults = state.faults.iter_mut();
-        faults.find_map(|fault| fault.check(name, about))
+        faults.find_map(|fault| fault.check(name, key))
     };
-    match strike {
-        Some(Strike::Broken) => Refused("InternalError").into(),
-        Some(Strike::Throttled) => Refused("SlowDown").into(),
-        Some(Strike::Denied) => Refused("AccessDenied").into(),
-        Some(Strike::Says(code)) => Refused(code).into(),
-        Some(Strike::Page) => page(),
-        Some(Strike::Hang) => std::future::pending().await,
-        Some(Strike::LostAnswer) => {
-            act(operation);
-            Refused("InternalError").into()
+    match fault_kind {
+        Some(FaultKind::InternalError) => S3Error("InternalError").into(),
+        Some(FaultKind::Throttled) => S3Error("SlowDown").into(),
+        Some(FaultKind::Denied) => S3Error("AccessDenied").into(),
+        Some(FaultKind::ErrorCode(code)) => S3Error(code).into(),
+        Some(FaultKind::HtmlPage) => html_page(),
+        Some(FaultKind::Hang) => std::future::pending().await,
+        Some(FaultKind::LostResponse) => {
+            execute(operation);
+            S3Error("InternalError").into()
         }
-        Some(Strike::Slow(time)) => {
+        Some(FaultKind::Slow(time)) => {
             state.lock().unwrap().begin_slow();
             tokio::time::sleep(time).await;
-            state.lock().unwrap().slow_now -= 1;
-            act(operation)
+            state.lock().unwrap().slow_requests -= 1;
+            execute(operation)
         }
-        None => act(operation),
+        None => execute(operation),
     }
 }
 
 impl State {
     fn begin_slow(&mut self) {
-        self.slow_now += 1;
-        self.slow_at_once = self.slow_at_once.max(self.slow_now);
+        self.slow_requests += 1;
+        self.peak_slow_requests = self.peak_slow_requests.max(self.slow_requests);
     }
 
     pub(super) fn corrupt(&mut self, key: &str, byte: usize) {
@@ -127,14 +129,14 @@ impl State {
     }
 
     /// Stores an object if the request's precondition holds, and returns its ETag.
-    fn put(&mut self, request: &Request, bytes: Bytes) -> Result<String, Refused> {
+    fn put(&mut self, request: &Request, bytes: Bytes) -> Result<String, S3Error> {
         let only_if_absent = request.header("if-none-match") == "*";
-        let is_there = self.objects.contains_key(&request.key);
-        if only_if_absent && !self.ignores_conditions && is_there {
-            return Err(Refused("PreconditionFailed"));
+        let exists = self.objects.contains_key(&request.key);
+        if only_if_absent && !self.ignores_conditions && exists {
+            return Err(S3Error("PreconditionFailed"));
         }
         let etag = format!("\"{:08x}-{}\"", crc32c::crc32c(&bytes), bytes.len());
-        let stored = Stored {
+        let stored = StoredObject {
             bytes,
             etag: etag.clone(),
             modified: SystemTime::now(),
@@ -143,37 +145,37 @@ impl State {
         Ok(etag)
     }
 
-    fn put_object(&mut self, request: &Request) -> Result<Answer, Refused> {
+    fn put_object(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
         check_crc32c(request)?;
         let etag = self.put(request, request.body.clone())?;
         Ok(with_headers(Bytes::new(), [(header::ETAG, etag)]))
     }
 
-    fn begin_upload(&mut self, _: &Request) -> Result<Answer, Refused> {
+    fn begin_upload(&mut self, _: &Request) -> Result<HttpResponse, S3Error> {
         #[derive(Serialize)]
         #[serde(rename_all = "PascalCase")]
         struct InitiateMultipartUploadResult {
             upload_id: String,
         }
-        self.uploads_begun += 1;
-        let upload_id = format!("upload-{}", self.uploads_begun);
+        self.uploads_started += 1;
+        let upload_id = format!("upload-{}", self.uploads_started);
         self.uploads.insert(upload_id.clone(), BTreeMap::new());
         Ok(xml(&InitiateMultipartUploadResult { upload_id }))
     }
 
-    fn upload_part(&mut self, request: &Request) -> Result<Answer, Refused> {
+    fn upload_part(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
         check_crc32c(request)?;
         let number = request.query.get("partNumber");
         let number = number.and_then(|number| number.parse().ok());
-        let number = number.ok_or(Refused("InvalidArgument"))?;
+        let number = number.ok_or(S3Error("InvalidArgument"))?;
         let upload = self.uploads.get_mut(&request.query["uploadId"]);
-        let parts = upload.ok_or(Refused("NoSuchUpload"))?;
+        let parts = upload.ok_or(S3Error("NoSuchUpload"))?;
         parts.insert(number, request.body.clone());
         let etag = format!("\"part-{number}\"");
         Ok(with_headers(Bytes::new(), [(header::ETAG, etag)]))
     }
 
-    fn complete_upload(&mut self, request: &Request) -> Result<Answer, Refused> {
+    fn complete_upload(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
         #[derive(Deserialize)]
         struct CompleteMultipartUpload {
             #[serde(rename = "Part")]
@@ -189,15 +191,15 @@ impl State {
             #[serde(rename = "ETag")]
             etag: String,
         }
-        let named: CompleteMultipartUpload =
-            quick_xml::de::from_reader(&*request.body).map_err(|_| Refused("MalformedXML"))?;
+        let completion: CompleteMultipartUpload =
+            quick_xml::de::from_reader(&*request.body).map_err(|_| S3Error("MalformedXML"))?;
         let id = &request.query["uploadId"];
-        let uploaded = self.uploads.get(id).ok_or(Refused("NoSuchUpload"))?;
+        let uploaded = self.uploads.get(id).ok_or(S3Error("NoSuchUpload"))?;
         let mut bytes = BytesMut::new();
-        for (at, Part { number }) in named.parts.iter().enumerate() {
-            let part = uploaded.get(number).ok_or(Refused("InvalidPart"))?;
-            if at + 1 < named.parts.len() && part.len() < PART_BYTES_MIN {
-                return Err(Refused("EntityTooSmall"));
+        for (index, Part { number }) in completion.parts.iter().enumerate() {
+            let part = uploaded.get(number).ok_or(S3Error("InvalidPart"))?;
+            if index + 1 < completion.parts.len() && part.len() < PART_BYTES_MIN {
+                return Err(S3Error("EntityTooSmall"));
             }
             bytes.extend_from_slice(part);
         }
@@ -206,39 +208,39 @@ impl State {
         Ok(xml(&CompleteMultipartUploadResult { etag }))
     }
 
-    fn abort_upload(&mut self, request: &Request) -> Result<Answer, Refused> {
+    fn abort_upload(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
         let removed = self.uploads.remove(&request.query["uploadId"]);
-        removed.map(|_| nothing()).ok_or(Refused("NoSuchUpload"))
+        removed.map(|_| no_content()).ok_or(S3Error("NoSuchUpload"))
     }
 
-    fn stored(&self, request: &Request) -> Result<&Stored, Refused> {
-        self.objects.get(&request.key).ok_or(Refused("NoSuchKey"))
+    fn stored(&self, request: &Request) -> Result<&StoredObject, S3Error> {
+        self.objects.get(&request.key).ok_or(S3Error("NoSuchKey"))
     }
 
-    fn get(&mut self, request: &Request) -> Result<Answer, Refused> {
+    fn get(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
         let stored = self.stored(request)?;
-        let whole = stored.bytes.len();
+        let size = stored.bytes.len();
         let range = request.header("range");
         if range.is_empty() {
             return Ok(with_headers(stored.bytes.clone(), stored.headers()));
         }
-        let Range { start, end } = range_of(range, whole).ok_or(Refused("InvalidRange"))?;
-        let mut answer = with_headers(stored.bytes.slice(start..end), stored.headers());
-        *answer.status_mut() = StatusCode::PARTIAL_CONTENT;
-        let part = format!("bytes {start}-{}/{whole}", end - 1);
+        let Range { start, end } = range_of(range, size).ok_or(S3Error("InvalidRange"))?;
+        let mut response = with_headers(stored.bytes.slice(start..end), stored.headers());
+        *response.status_mut() = StatusCode::PARTIAL_CONTENT;
+        let part = format!("bytes {start}-{}/{size}", end - 1);
         let part = part.try_into().expect("plain text");
-        answer.headers_mut().insert(header::CONTENT_RANGE, part);
-        Ok(answer)
+        response.headers_mut().insert(header::CONTENT_RANGE, part);
+        Ok(response)
     }
 
-    fn head(&mut self, request: &Request) -> Result<Answer, Refused> {
+    fn head(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
         let stored = self.stored(request)?;
         let length = (header::CONTENT_LENGTH, stored.bytes.len().to_string());
         let headers = stored.headers().into_iter().chain([length]);
         Ok(with_headers(Bytes::new(), headers))
     }
 
-    fn list(&mut self, request: &Request) -> Result<Answer, Refused> {
+    fn list(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
         #[derive(Default, Serialize)]
         #[serde(rename_all = "PascalCase")]
         struct ListBucketResult {
@@ -246,7 +248,7 @@ impl State {
             #[serde(skip_serializing_if = "Option::is_none")]
             next_continuation_token: Option<String>,
             contents: Vec<Contents>,
-            common_prefixes: Vec<Folder>,
+            common_prefixes: Vec<CommonPrefix>,
         }
         #[derive(Serialize)]
         #[serde(rename_all = "PascalCase")]
@@ -259,17 +261,17 @@ impl State {
         }
         #[derive(Serialize)]
         #[serde(rename_all = "PascalCase")]
-        struct Folder {
+        struct CommonPrefix {
             prefix: String,
         }
-        let asked = |name: &str| request.query.get(name).filter(|value| !value.is_empty());
-        let prefix = asked("prefix").cloned().unwrap_or_default();
-        let by_folder = asked("delimiter").is_some();
-        let page = asked("max-keys").and_then(|most| most.parse().ok());
+        let param = |name: &str| request.query.get(name).filter(|value| !value.is_empty());
+        let prefix = param("prefix").cloned().unwrap_or_default();
+        let by_directory = param("delimiter").is_some();
+        let page = param("max-keys").and_then(|max_keys| max_keys.parse().ok());
         let page = page.unwrap_or(1000).min(self.page_objects);
         // The continuation token is the previous page's last key, or a key after all those in its
         // last directory.
-        let after = asked("continuation-token").or(asked("start-after"));
+        let after = param("continuation-token").or(param("start-after"));
         let mut from = match after.filter(|after| **after >= prefix) {
             Some(after) => Bound::Excluded(after.clone()),
             None => Bound::Included(prefix.clone()),
@@ -284,13 +286,13 @@ impl State {
                 result.is_truncated = true;
                 break;
             }
-            let end = key[prefix.len()..].find('/').filter(|_| by_folder);
+            let end = key[prefix.len()..].find('/').filter(|_| by_directory);
             let last = if let Some(end) = end {
-                let folder = &key[..prefix.len() + end + 1];
-                result.common_prefixes.push(Folder {
-                    prefix: folder.to_owned(),
+                let directory = &key[..prefix.len() + end + 1];
+                result.common_prefixes.push(CommonPrefix {
+                    prefix: directory.to_owned(),
                 });
-                format!("{folder}{}", char::MAX)
+                format!("{directory}{}", char::MAX)
             } else {
                 result.contents.push(Contents {
                     key: key.clone(),
@@ -311,13 +313,13 @@ impl State {
         Ok(xml(&result))
     }
 
-    fn delete(&mut self, request: &Request) -> Result<Answer, Refused> {
+    fn delete(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
         self.objects.remove(&request.key);
-        Ok(nothing())
+        Ok(no_content())
     }
 }
 
-impl Stored {
+impl StoredObject {
     fn headers(&self) -> [(HeaderName, String); 2] {
         let modified = httpdate::fmt_http_date(self.modified);
         [
@@ -327,13 +329,16 @@ impl Stored {
     }
 }
 
-fn with_headers(bytes: Bytes, headers: impl IntoIterator<Item = (HeaderName, String)>) -> Answer {
-    let mut answer = with_body(bytes);
+fn with_headers(
+    bytes: Bytes,
+    headers: impl IntoIterator<Item = (HeaderName, String)>,
+) -> HttpResponse {
+    let mut response = with_body(bytes);
     for (name, value) in headers {
         let value = value.try_into().expect("plain text");
-        answer.headers_mut().insert(name, value);
+        response.headers_mut().insert(name, value);
     }
-    answer
+    response
 }
 
 /// Parses a range such as `bytes=2-5` for an object of `length` bytes. Returns `None` if it starts
@@ -349,12 +354,12 @@ fn range_of(text: &str, length: usize) -> Option<Range<usize>> {
 }
 
 /// Rejects a body that was corrupted in transit.
-fn check_crc32c(request: &Request) -> Result<(), Refused> {
+fn check_crc32c(request: &Request) -> Result<(), S3Error> {
     use base64::Engine as _;
     let sum = crc32c::crc32c(&request.body).to_be_bytes();
     match request.header("x-amz-checksum-crc32c") {
-        "" => Err(Refused("InvalidRequest")),
-        told if told == base64::prelude::BASE64_STANDARD.encode(sum) => Ok(()),
-        _ => Err(Refused("BadDigest")),
+        "" => Err(S3Error("InvalidRequest")),
+        declared if declared == base64::prelude::BASE64_STANDARD.encode(sum) => Ok(()),
+        _ => Err(S3Error("BadDigest")),
     }
 }

@@ -4,21 +4,21 @@ use std::time::Duration;
 
 /// The effect of a fault on a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Strike {
+pub(crate) enum FaultKind {
     /// 500 InternalError. The operation is not executed.
-    Broken,
+    InternalError,
     /// 503 SlowDown. The operation is not executed.
     Throttled,
     /// 403 AccessDenied.
     Denied,
     /// The given S3 error code. The operation is not executed.
-    Says(&'static str),
+    ErrorCode(&'static str),
     /// 200 with an HTML page, as from a login portal or a proxy.
-    Page,
+    HtmlPage,
     /// Never responds. The operation is not executed.
     Hang,
     /// Executes the operation but responds with 500.
-    LostAnswer,
+    LostResponse,
     /// Executes the operation normally after a delay.
     Slow(Duration),
 }
@@ -26,7 +26,7 @@ pub(crate) enum Strike {
 /// A fault and the requests that it applies to.
 #[derive(Clone, Debug)]
 pub(crate) struct Fault {
-    strike: Strike,
+    kind: FaultKind,
     operation: Option<&'static str>,
     key_part: String,
     skip: u64,
@@ -35,9 +35,9 @@ pub(crate) struct Fault {
 
 impl Fault {
     /// Fails every request.
-    pub(crate) fn every(strike: Strike) -> Fault {
+    pub(crate) fn every(kind: FaultKind) -> Fault {
         Fault {
-            strike,
+            kind,
             operation: None,
             key_part: String::new(),
             skip: 0,
@@ -46,19 +46,19 @@ impl Fault {
     }
 
     /// Fails every request for an S3 operation.
-    pub(crate) fn every_of(strike: Strike, operation: &'static str) -> Fault {
+    pub(crate) fn every_operation(kind: FaultKind, operation: &'static str) -> Fault {
         Fault {
             operation: Some(operation),
-            ..Fault::every(strike)
+            ..Fault::every(kind)
         }
     }
 
     /// Fails the next request for an S3 operation, such as `PutObject`.
-    pub(crate) fn once(strike: Strike, operation: &'static str) -> Fault {
+    pub(crate) fn once(kind: FaultKind, operation: &'static str) -> Fault {
         Fault {
             operation: Some(operation),
             times: 1,
-            ..Fault::every(strike)
+            ..Fault::every(kind)
         }
     }
 
@@ -87,7 +87,7 @@ impl Fault {
     }
 
     /// Counts a request and returns the fault to apply to it, if any.
-    pub(super) fn check(&mut self, operation: &str, key: &str) -> Option<Strike> {
+    pub(super) fn check(&mut self, operation: &str, key: &str) -> Option<FaultKind> {
         let matches =
             self.operation.is_none_or(|wanted| wanted == operation) && key.contains(&self.key_part);
         if !matches || self.times == 0 {
@@ -98,6 +98,6 @@ impl Fault {
             return None;
         }
         self.times -= 1;
-        Some(self.strike)
+        Some(self.kind)
     }
 }

@@ -3,12 +3,12 @@
 //! with `#[path = "…/s3_server/mod.rs"] mod s3_server;`.
 #![allow(dead_code, unused_imports, reason = "each test uses a part of it")]
 
-mod answer;
 mod bucket;
 mod fault;
 mod request;
+mod response;
 
-pub(crate) use fault::{Fault, Strike};
+pub(crate) use fault::{Fault, FaultKind};
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -21,9 +21,9 @@ use hyper_util::rt::{TokioIo, TokioTimer};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
-use answer::Answer;
 use bucket::State;
 use request::Request;
+use response::HttpResponse;
 
 /// Name of the only bucket.
 pub(crate) const BUCKET: &str = "tier";
@@ -42,17 +42,17 @@ pub(crate) struct S3Server {
 type Keys = Arc<Mutex<(String, String)>>;
 
 /// Handles one request, including invalid ones.
-async fn answer(
+async fn handle_request(
     request: http::Request<hyper::body::Incoming>,
     keys: Keys,
     state: Arc<Mutex<State>>,
-) -> Result<Answer, hyper::Error> {
+) -> Result<HttpResponse, hyper::Error> {
     let (parts, body) = request.into_parts();
     let body = body.collect().await?.to_bytes();
     let (access_key, secret_key) = keys.lock().unwrap().clone();
     match Request::read(parts, body, (&access_key, &secret_key)) {
-        Ok(request) => Ok(bucket::answer(&state, &request).await),
-        Err(refused) => Ok(refused.into()),
+        Ok(request) => Ok(bucket::handle(&state, &request).await),
+        Err(rejected) => Ok(rejected.into()),
     }
 }
 
@@ -62,7 +62,8 @@ impl S3Server {
         let keys = Keys::new(Mutex::new((access_key.clone(), secret_key.clone())));
         let state = Arc::new(Mutex::new(State::default()));
         let (known, stored) = (keys.clone(), state.clone());
-        let service = service_fn(move |request| answer(request, known.clone(), stored.clone()));
+        let service =
+            service_fn(move |request| handle_request(request, known.clone(), stored.clone()));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let mut tasks = JoinSet::new();
@@ -127,7 +128,7 @@ impl S3Server {
     pub(crate) fn clear_faults(&self) {
         let mut state = self.state.lock().unwrap();
         state.faults.clear();
-        state.slow_at_once = 0;
+        state.peak_slow_requests = 0;
     }
 
     /// Makes the server ignore write conditions, as old servers do.
@@ -147,8 +148,8 @@ impl S3Server {
     }
 
     /// Returns the peak number of concurrently delayed requests since faults were last cleared.
-    pub(crate) fn slow_at_once(&self) -> usize {
-        self.state.lock().unwrap().slow_at_once
+    pub(crate) fn peak_slow_requests(&self) -> usize {
+        self.state.lock().unwrap().peak_slow_requests
     }
 
     /// Keys of all objects, sorted.

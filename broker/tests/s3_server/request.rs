@@ -9,7 +9,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_perc
 use ring::{digest, hmac};
 
 use super::BUCKET;
-use super::answer::Refused;
+use super::response::S3Error;
 
 /// The characters that Signature Version 4 percent-encodes.
 const VALUE: &AsciiSet = &NON_ALPHANUMERIC
@@ -35,7 +35,7 @@ impl Request {
         parts: Parts,
         body: Bytes,
         (access_key, secret_key): (&str, &str),
-    ) -> Result<Request, Refused> {
+    ) -> Result<Request, S3Error> {
         let path = decoded(parts.uri.path());
         let pairs = parts.uri.query().unwrap_or_default().split('&');
         let pairs = pairs.filter(|pair| !pair.is_empty());
@@ -43,8 +43,10 @@ impl Request {
             .map(|pair| pair.split_once('=').unwrap_or((pair, "")))
             .map(|(name, value)| (decoded(name), decoded(value)))
             .collect();
-        let place = path.strip_prefix('/').unwrap_or(&path);
-        let (bucket, key) = place.split_once('/').unwrap_or((place, ""));
+        let bucket_and_key = path.strip_prefix('/').unwrap_or(&path);
+        let (bucket, key) = bucket_and_key
+            .split_once('/')
+            .unwrap_or((bucket_and_key, ""));
         let request = Request {
             method: parts.method,
             key: key.to_owned(),
@@ -55,7 +57,7 @@ impl Request {
         request.check_signature(&path, access_key, secret_key)?;
         match bucket {
             BUCKET => Ok(request),
-            _ => Err(Refused("NoSuchBucket")),
+            _ => Err(S3Error("NoSuchBucket")),
         }
     }
 
@@ -68,23 +70,23 @@ impl Request {
     }
 
     /// Verifies the request's Signature Version 4.
-    fn check_signature(&self, path: &str, access_key: &str, secret: &str) -> Result<(), Refused> {
-        let given = self.header("authorization");
+    fn check_signature(&self, path: &str, access_key: &str, secret: &str) -> Result<(), S3Error> {
+        let authorization = self.header("authorization");
         let field = |name: &str| {
-            let fields = given.split([' ', ',']);
+            let fields = authorization.split([' ', ',']);
             fields
                 .filter_map(|field| field.strip_prefix(name)?.strip_prefix('='))
                 .next()
-                .ok_or(Refused("AccessDenied"))
+                .ok_or(S3Error("AccessDenied"))
         };
         let scope = field("Credential")?;
-        let (key, scope) = scope.split_once('/').ok_or(Refused("AccessDenied"))?;
+        let (key, scope) = scope.split_once('/').ok_or(S3Error("AccessDenied"))?;
         if key != access_key {
-            return Err(Refused("InvalidAccessKeyId"));
+            return Err(S3Error("InvalidAccessKeyId"));
         }
         let payload = self.header("x-amz-content-sha256");
         if payload != "UNSIGNED-PAYLOAD" && payload != sha256(&self.body) {
-            return Err(Refused("XAmzContentSHA256Mismatch"));
+            return Err(S3Error("XAmzContentSHA256Mismatch"));
         }
         let signed = field("SignedHeaders")?;
         let headers = signed
@@ -117,7 +119,7 @@ impl Request {
         let key = scope.split('/').fold(key, |key, part| sign(&key, part));
         match field("Signature")? == hex(&sign(&key, &to_sign.join("\n"))) {
             true => Ok(()),
-            false => Err(Refused("SignatureDoesNotMatch")),
+            false => Err(S3Error("SignatureDoesNotMatch")),
         }
     }
 }

@@ -34,7 +34,7 @@ fn fill(server: &AzureServer, topic: u128, objects: usize) {
 }
 
 #[tokio::test]
-async fn what_is_in_a_container_is_found_by_its_folders_and_not_object_by_object() {
+async fn clusters_and_topics_are_discovered_by_directory_not_by_object() {
     let server = AzureServer::start(100).await;
     let (store, _credentials) = open(&server);
     for topic in 2..5 {
@@ -63,15 +63,15 @@ async fn a_long_listing_costs_as_many_requests_as_it_has_pages() {
     let listings = server.listings();
     assert!(listings <= 2_000 / 100 + 1, "{listings}");
     // A listing does not depend on where a previous one ended.
-    let behind = store.list("", last.as_deref(), 10).await.unwrap();
-    assert_eq!(behind, []);
+    let after_last = store.list("", last.as_deref(), 10).await.unwrap();
+    assert_eq!(after_last, []);
     assert_eq!(store.list("", None, 10).await.unwrap().len(), 10);
 }
 
 #[tokio::test]
-async fn a_deleted_topic_goes_from_an_account_that_lists_folders_as_blobs() {
+async fn a_topic_is_deleted_from_an_account_that_lists_directories_as_blobs() {
     let server = AzureServer::start(100).await;
-    server.keep_folders();
+    server.keep_directories();
     let (store, _credentials) = open(&server);
     fill(&server, 2, 30);
     fill(&server, 3, 5);
@@ -82,12 +82,12 @@ async fn a_deleted_topic_goes_from_an_account_that_lists_folders_as_blobs() {
     let tier = Tier::new(store.clone(), CLUSTER, limits);
     let fence = FenceWatch::default();
     fence.update_members(Members::single_broker());
-    let own = Owner {
+    let owner = Owner {
         broker: 1,
         epoch: 1,
         process: Uuid::from_u128(1),
     };
-    fence.take_over(&tier, own).await.unwrap();
+    fence.take_over(&tier, owner).await.unwrap();
     let before = server.blobs();
     let topic = Uuid::from_u128(2);
     let now_ms = || 0;
@@ -106,7 +106,7 @@ async fn a_deleted_topic_goes_from_an_account_that_lists_folders_as_blobs() {
 }
 
 #[tokio::test]
-async fn a_container_that_is_gone_is_no_missing_object() {
+async fn a_missing_container_is_not_reported_as_a_missing_object() {
     let server = AzureServer::start(100).await;
     let (store, _credentials) = open(&server);
     store.put_if_absent("k", Bytes::from("x")).await.unwrap();
@@ -114,14 +114,14 @@ async fn a_container_that_is_gone_is_no_missing_object() {
     let absent = store.read("absent", 0..1).await.unwrap_err();
     assert_eq!(absent.kind, StoreErrorKind::NotFound);
     server.remove_container();
-    let gone = [
+    let errors = [
         store.read("k", 0..1).await.err(),
         store.stat("k").await.err(),
         store.put_if_absent("l", Bytes::new()).await.err(),
         store.delete("k").await.err(),
         store.list("", None, 1).await.err(),
     ];
-    for error in gone {
+    for error in errors {
         let error = error.expect("there is no container");
         assert_eq!(error.kind, StoreErrorKind::NoStore, "{error}");
     }

@@ -31,17 +31,17 @@ pub(crate) struct AzureServer {
 struct State {
     blobs: BTreeMap<String, Bytes>,
     /// Set for an account with a hierarchical namespace, where empty directories persist.
-    folders: Option<BTreeSet<String>>,
-    page: usize,
+    directories: Option<BTreeSet<String>>,
+    page_size: usize,
     listings: usize,
-    is_gone: bool,
+    is_deleted: bool,
 }
 
 impl AzureServer {
-    /// Starts a server with `page` entries per listing page.
-    pub(crate) async fn start(page: usize) -> AzureServer {
+    /// Starts a server with `page_size` entries per listing page.
+    pub(crate) async fn start(page_size: usize) -> AzureServer {
         let state = Arc::new(Mutex::new(State {
-            page,
+            page_size,
             ..State::default()
         }));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -58,7 +58,7 @@ impl AzureServer {
                     async move {
                         let (parts, body) = request.into_parts();
                         let body = body.collect().await?.to_bytes();
-                        Ok::<_, hyper::Error>(state.lock().unwrap().answer(&parts, body))
+                        Ok::<_, hyper::Error>(state.lock().unwrap().handle(&parts, body))
                     }
                 });
                 let served = http1::Builder::new().serve_connection(TokioIo::new(stream), service);
@@ -84,13 +84,13 @@ impl AzureServer {
     }
 
     /// Enables the hierarchical namespace: directories persist and are listed as empty blobs.
-    pub(crate) fn keep_folders(&self) {
-        self.state.lock().unwrap().folders = Some(BTreeSet::new());
+    pub(crate) fn keep_directories(&self) {
+        self.state.lock().unwrap().directories = Some(BTreeSet::new());
     }
 
     /// Deletes the container.
     pub(crate) fn remove_container(&self) {
-        self.state.lock().unwrap().is_gone = true;
+        self.state.lock().unwrap().is_deleted = true;
     }
 
     pub(crate) fn put(&self, key: &str) {
@@ -109,9 +109,9 @@ impl AzureServer {
     }
 }
 
-type Answer = Response<Full<Bytes>>;
+type HttpResponse = Response<Full<Bytes>>;
 
-fn answer(status: u16) -> http::response::Builder {
+fn response_builder(status: u16) -> http::response::Builder {
     let date = httpdate::fmt_http_date(std::time::SystemTime::now());
     Response::builder()
         .status(status)
@@ -119,42 +119,44 @@ fn answer(status: u16) -> http::response::Builder {
         .header(header::ETAG, "\"1\"")
 }
 
-fn refused(status: u16, code: &str) -> Answer {
+fn error_response(status: u16, code: &str) -> HttpResponse {
     let body = format!("<Error><Code>{code}</Code><Message>as Azure does it</Message></Error>");
-    let answer = answer(status).header("x-ms-error-code", code);
-    answer.body(body.into()).unwrap()
+    let response = response_builder(status).header("x-ms-error-code", code);
+    response.body(body.into()).unwrap()
 }
 
-fn empty(status: u16) -> Answer {
-    answer(status).body(Full::default()).unwrap()
+fn empty(status: u16) -> HttpResponse {
+    response_builder(status).body(Full::default()).unwrap()
 }
 
 impl State {
-    fn answer(&mut self, request: &http::request::Parts, body: Bytes) -> Answer {
-        if self.is_gone {
-            return refused(404, "ContainerNotFound");
+    fn handle(&mut self, request: &http::request::Parts, body: Bytes) -> HttpResponse {
+        if self.is_deleted {
+            return error_response(404, "ContainerNotFound");
         }
         let path = percent_decode_str(request.uri.path())
             .decode_utf8()
             .unwrap();
-        let place = format!("/acme/{CONTAINER}");
-        let key = path.strip_prefix(&place).expect("of this container");
+        let container_path = format!("/acme/{CONTAINER}");
+        let key = path
+            .strip_prefix(&container_path)
+            .expect("of this container");
         let key = key.trim_start_matches('/').to_owned();
         let found = self.blobs.get(&key).cloned();
-        let is_folder = self.folders.iter().any(|all| all.contains(&key));
+        let is_directory = self.directories.iter().any(|all| all.contains(&key));
         match (&request.method, found) {
             (&Method::GET, _) if key.is_empty() => self.list(request.uri.query().unwrap()),
             (&Method::PUT, Some(_)) if request.headers.contains_key(header::IF_NONE_MATCH) => {
-                refused(409, "BlobAlreadyExists")
+                error_response(409, "BlobAlreadyExists")
             }
             (&Method::PUT, _) => {
                 self.put(key, body);
                 empty(201)
             }
-            (&Method::DELETE, _) if is_folder => {
+            (&Method::DELETE, _) if is_directory => {
                 let below = format!("{key}/");
                 match self.blobs.keys().any(|blob| blob.starts_with(&below)) {
-                    true => refused(409, "DirectoryIsNotEmpty"),
+                    true => error_response(409, "DirectoryIsNotEmpty"),
                     false => empty(202),
                 }
             }
@@ -162,7 +164,7 @@ impl State {
                 self.blobs.remove(&key);
                 empty(202)
             }
-            (&Method::GET, Some(bytes)) if bytes.is_empty() => refused(416, "InvalidRange"),
+            (&Method::GET, Some(bytes)) if bytes.is_empty() => error_response(416, "InvalidRange"),
             (&Method::GET, Some(bytes)) => {
                 let range = request.headers[header::RANGE].to_str().unwrap();
                 let range = range.strip_prefix("bytes=").unwrap();
@@ -170,43 +172,43 @@ impl State {
                 let (start, end): (usize, usize) = (start.parse().unwrap(), end.parse().unwrap());
                 let end = end.min(bytes.len() - 1);
                 let part = format!("bytes {start}-{end}/{}", bytes.len());
-                let answer = answer(206).header(header::CONTENT_RANGE, part);
-                answer.body(bytes.slice(start..=end).into()).unwrap()
+                let response = response_builder(206).header(header::CONTENT_RANGE, part);
+                response.body(bytes.slice(start..=end).into()).unwrap()
             }
             (&Method::HEAD, Some(bytes)) => {
-                let answer = answer(200).header(header::CONTENT_LENGTH, bytes.len());
-                answer.body(Full::default()).unwrap()
+                let response = response_builder(200).header(header::CONTENT_LENGTH, bytes.len());
+                response.body(Full::default()).unwrap()
             }
-            _ => refused(404, "BlobNotFound"),
+            _ => error_response(404, "BlobNotFound"),
         }
     }
 
     fn put(&mut self, key: String, bytes: Bytes) {
-        if let Some(folders) = &mut self.folders {
+        if let Some(directories) = &mut self.directories {
             let ends = key.match_indices('/');
-            folders.extend(ends.map(|(end, _)| key[..end].to_owned()));
+            directories.extend(ends.map(|(end, _)| key[..end].to_owned()));
         }
         self.blobs.insert(key, bytes);
     }
 
-    fn list(&mut self, query: &str) -> Answer {
+    fn list(&mut self, query: &str) -> HttpResponse {
         self.listings += 1;
         let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
         let decoded = |text| percent_decode_str(text).decode_utf8().unwrap().into_owned();
         let query: HashMap<_, _> = pairs.map(|(name, text)| (name, decoded(text))).collect();
         let prefix = query.get("prefix").cloned().unwrap_or_default();
-        let asked = query.get("maxresults").and_then(|most| most.parse().ok());
-        let page = asked.unwrap_or(self.page).min(self.page);
+        let max_results = query.get("maxresults").and_then(|text| text.parse().ok());
+        let page = max_results.unwrap_or(self.page_size).min(self.page_size);
         let from = match query.get("marker") {
             Some(marker) => Bound::Excluded(marker.clone()),
             None => Bound::Unbounded,
         };
         // All names, each with whether it is a blob.
         let blobs = self.blobs.keys().map(|key| (key.clone(), true));
-        let folders = self.folders.iter().flatten();
-        let folders = folders.map(|folder| (folder.clone(), false));
+        let directories = self.directories.iter().flatten();
+        let directories = directories.map(|directory| (directory.clone(), false));
         let mut names: BTreeMap<String, bool> = BTreeMap::new();
-        for (name, is_blob) in blobs.chain(folders) {
+        for (name, is_blob) in blobs.chain(directories) {
             let Some(rest) = name.strip_prefix(&prefix) else {
                 continue;
             };
@@ -215,22 +217,24 @@ impl State {
                 None => names.insert(name, is_blob),
             };
         }
-        let mut left = names.range((from, Bound::Unbounded));
+        let mut remaining = names.range((from, Bound::Unbounded));
         let (mut listed, mut last) = (Blobs::default(), None);
-        for (name, &is_blob) in left.by_ref().take(page) {
+        for (name, &is_blob) in remaining.by_ref().take(page) {
             last = Some(name.clone());
             let name = name.clone();
             match name.ends_with('/') {
-                true => listed.blob_prefix.push(Folder { name }),
+                true => listed.blob_prefix.push(BlobPrefix { name }),
                 false => listed.blob.push(Blob::new(name, is_blob)),
             }
         }
         let document = EnumerationResults {
             blobs: listed,
-            next_marker: last.filter(|_| left.next().is_some()).unwrap_or_default(),
+            next_marker: last
+                .filter(|_| remaining.next().is_some())
+                .unwrap_or_default(),
         };
         let text = quick_xml::se::to_string(&document).unwrap();
-        answer(200).body(text.into()).unwrap()
+        response_builder(200).body(text.into()).unwrap()
     }
 }
 
@@ -245,12 +249,12 @@ struct EnumerationResults {
 #[serde(rename_all = "PascalCase")]
 struct Blobs {
     blob: Vec<Blob>,
-    blob_prefix: Vec<Folder>,
+    blob_prefix: Vec<BlobPrefix>,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "PascalCase")]
-struct Folder {
+struct BlobPrefix {
     name: String,
 }
 

@@ -16,7 +16,7 @@ use headwater_tier::store::{Store, StoreErrorKind, suite};
 use tempfile::TempDir;
 use uuid::Uuid;
 
-use s3_server::{Fault, S3Server, Strike};
+use s3_server::{Fault, FaultKind, S3Server};
 
 /// A server and a directory with credentials for it.
 struct Harness {
@@ -69,14 +69,14 @@ fn big() -> Bytes {
 }
 
 #[tokio::test]
-async fn s3_keeps_the_contract() {
+async fn s3_passes_the_store_contract_suite() {
     let harness = Harness::start().await;
     // Small pages, so that every listing has several.
     harness.server.set_page(3);
-    let made = Cell::new(0);
+    let stores = Cell::new(0);
     suite::run(async || {
-        made.set(made.get() + 1);
-        harness.open(&format!("run/{}", made.get()))
+        stores.set(stores.get() + 1);
+        harness.open(&format!("run/{}", stores.get()))
     })
     .await;
     let uploads = harness.server.uploads();
@@ -87,7 +87,7 @@ async fn s3_keeps_the_contract() {
 }
 
 #[tokio::test]
-async fn a_bucket_without_a_prefix_does_as_well() {
+async fn a_bucket_without_a_prefix_works() {
     let harness = Harness::start().await;
     let store = harness.open("");
     store.put_if_absent("a/b", Bytes::from("x")).await.unwrap();
@@ -100,7 +100,7 @@ async fn a_bucket_without_a_prefix_does_as_well() {
 }
 
 #[tokio::test]
-async fn a_sound_bucket_passes_the_probe_and_keeps_nothing_of_it() {
+async fn a_healthy_bucket_passes_the_probe_which_leaves_no_objects() {
     let harness = Harness::start().await;
     store::probe(&*harness.open("p"), Uuid::nil())
         .await
@@ -109,7 +109,7 @@ async fn a_sound_bucket_passes_the_probe_and_keeps_nothing_of_it() {
     // A lost response does not make the probe fail.
     harness
         .server
-        .inject(Fault::once(Strike::LostAnswer, "PutObject"));
+        .inject(Fault::once(FaultKind::LostResponse, "PutObject"));
     store::probe(&*harness.open("p"), Uuid::nil())
         .await
         .unwrap();
@@ -117,7 +117,7 @@ async fn a_sound_bucket_passes_the_probe_and_keeps_nothing_of_it() {
 }
 
 #[tokio::test]
-async fn a_server_that_ignores_conditions_is_refused() {
+async fn a_server_that_ignores_conditions_is_rejected() {
     let harness = Harness::start().await;
     harness.server.ignore_conditions();
     let probed = store::probe(&*harness.open("p"), Uuid::nil()).await;
@@ -128,38 +128,38 @@ async fn a_server_that_ignores_conditions_is_refused() {
 }
 
 #[tokio::test]
-async fn each_right_that_is_missing_is_found() {
+async fn the_probe_detects_each_missing_permission() {
     let harness = Harness::start().await;
     let store = harness.open("p");
     let denied = Some(StoreErrorKind::Denied);
-    for right in ["PutObject", "GetObject", "ListObjectsV2", "DeleteObject"] {
+    for operation in ["PutObject", "GetObject", "ListObjectsV2", "DeleteObject"] {
         harness
             .server
-            .inject(Fault::every_of(Strike::Denied, right));
+            .inject(Fault::every_operation(FaultKind::Denied, operation));
         let probed = store::probe(&*store, Uuid::nil()).await;
-        assert_eq!(probed.err().map(|error| error.kind), denied, "{right}");
+        assert_eq!(probed.err().map(|error| error.kind), denied, "{operation}");
         harness.server.clear_faults();
     }
-    for right in [
+    for operation in [
         "CreateMultipartUpload",
         "UploadPart",
         "CompleteMultipartUpload",
     ] {
         harness
             .server
-            .inject(Fault::every_of(Strike::Denied, right));
-        let probed = store::probe_parts(&*store, Uuid::nil()).await;
-        assert_eq!(probed.err().map(|error| error.kind), denied, "{right}");
+            .inject(Fault::every_operation(FaultKind::Denied, operation));
+        let probed = store::probe_multipart(&*store, Uuid::nil()).await;
+        assert_eq!(probed.err().map(|error| error.kind), denied, "{operation}");
         harness.server.clear_faults();
     }
-    store::probe_parts(&*store, Uuid::nil()).await.unwrap();
+    store::probe_multipart(&*store, Uuid::nil()).await.unwrap();
     assert_eq!(harness.server.uploads(), 0);
 }
 
 #[tokio::test]
-async fn a_store_that_denies_what_is_not_there_is_told_of_with_the_right_that_is_missing() {
+async fn access_denied_for_a_missing_key_names_the_missing_permission() {
     let harness = Harness::start().await;
-    let denied = Fault::every_of(Strike::Denied, "GetObject").on_key("/fence");
+    let denied = Fault::every_operation(FaultKind::Denied, "GetObject").on_key("/fence");
     harness.server.inject(denied);
     let probed = store::probe(&*harness.open("p"), Uuid::nil()).await;
     let error = probed.unwrap_err();
@@ -168,7 +168,7 @@ async fn a_store_that_denies_what_is_not_there_is_told_of_with_the_right_that_is
 }
 
 #[tokio::test]
-async fn wrong_credentials_are_told_without_showing_them() {
+async fn wrong_credentials_are_reported_without_leaking_them() {
     let harness = Harness::start().await;
     let secret = harness.credentials.path().join("secret_access_key");
     std::fs::write(secret, "wrong-secret").unwrap();
@@ -176,13 +176,13 @@ async fn wrong_credentials_are_told_without_showing_them() {
     let error = store.stat("k").await.unwrap_err();
     assert_eq!(error.kind, StoreErrorKind::Denied, "{error}");
     let error = store::probe(&*store, Uuid::nil()).await.unwrap_err();
-    let error = store::explained(&error);
+    let error = store::with_remedy(&error);
     assert!(error.contains("check the credentials"), "{error}");
     assert!(!error.contains("wrong-secret"), "{error}");
 }
 
 #[tokio::test]
-async fn changed_credentials_count_without_a_restart() {
+async fn rotated_credentials_apply_without_a_restart() {
     let harness = Harness::start().await;
     let store = harness.open("p");
     store.put_if_absent("1", Bytes::from("x")).await.unwrap();
@@ -196,10 +196,10 @@ async fn changed_credentials_count_without_a_restart() {
 }
 
 #[tokio::test]
-async fn passing_faults_are_ridden_out() {
+async fn transient_faults_are_retried() {
     let harness = Harness::start().await;
     let store = harness.open("p");
-    let each = [
+    let operations = [
         "PutObject",
         "GetObject",
         "HeadObject",
@@ -209,11 +209,11 @@ async fn passing_faults_are_ridden_out() {
         "UploadPart",
         "CompleteMultipartUpload",
     ];
-    for strike in [Strike::Broken, Strike::Throttled] {
-        for operation in each {
+    for fault_kind in [FaultKind::InternalError, FaultKind::Throttled] {
+        for operation in operations {
             harness
                 .server
-                .inject(Fault::once(strike, operation).times(2));
+                .inject(Fault::once(fault_kind, operation).times(2));
         }
         store.put_if_absent("k", Bytes::from("kept")).await.unwrap();
         assert_eq!(store.read("k", 0..4).await.unwrap(), "kept");
@@ -223,31 +223,37 @@ async fn passing_faults_are_ridden_out() {
         assert_eq!(upload(&*store, "big", big()).await, None);
         assert!(store.read("big", 0..12 << 20).await.unwrap() == big());
         store.delete("big").await.unwrap();
-        for operation in each {
+        for operation in operations {
             assert!(3 <= harness.server.requests(operation), "{operation}");
         }
     }
 }
 
 #[tokio::test]
-async fn lasting_faults_are_told_by_their_kind() {
+async fn persistent_faults_are_reported_with_their_kind() {
     let harness = Harness::start().await;
     let store = harness.open("p");
-    for (strike, kind) in [
-        (Strike::Broken, StoreErrorKind::Unavailable),
-        (Strike::Throttled, StoreErrorKind::Throttled),
-        (Strike::Denied, StoreErrorKind::Denied),
-        (Strike::Says("ExpiredToken"), StoreErrorKind::Denied),
-        (Strike::Says("QuotaExceeded"), StoreErrorKind::Full),
-        (Strike::Says("NoSuchBucket"), StoreErrorKind::NoStore),
+    for (fault_kind, kind) in [
+        (FaultKind::InternalError, StoreErrorKind::Unavailable),
+        (FaultKind::Throttled, StoreErrorKind::Throttled),
+        (FaultKind::Denied, StoreErrorKind::Denied),
+        (FaultKind::ErrorCode("ExpiredToken"), StoreErrorKind::Denied),
+        (FaultKind::ErrorCode("QuotaExceeded"), StoreErrorKind::Full),
         (
-            Strike::Says("AuthorizationHeaderMalformed"),
+            FaultKind::ErrorCode("NoSuchBucket"),
             StoreErrorKind::NoStore,
         ),
-        (Strike::Says("NotImplemented"), StoreErrorKind::Unsupported),
-        (Strike::Page, StoreErrorKind::NoStore),
+        (
+            FaultKind::ErrorCode("AuthorizationHeaderMalformed"),
+            StoreErrorKind::NoStore,
+        ),
+        (
+            FaultKind::ErrorCode("NotImplemented"),
+            StoreErrorKind::Unsupported,
+        ),
+        (FaultKind::HtmlPage, StoreErrorKind::NoStore),
     ] {
-        harness.server.inject(Fault::every(strike));
+        harness.server.inject(Fault::every(fault_kind));
         let put = store.put_if_absent("k", Bytes::new()).await.unwrap_err();
         assert_eq!(put.kind, kind, "{put}");
         assert_eq!(upload(&*store, "u", big()).await, Some(kind));
@@ -265,7 +271,7 @@ async fn lasting_faults_are_told_by_their_kind() {
 }
 
 #[tokio::test]
-async fn a_server_that_hangs_is_given_up() {
+async fn requests_to_a_hanging_server_time_out() {
     let harness = Harness::start().await;
     let options = StoreOptions {
         attempt_timeout: Duration::from_millis(100),
@@ -273,10 +279,13 @@ async fn a_server_that_hangs_is_given_up() {
         retry_delay_min: Duration::from_millis(1),
         ..StoreOptions::default()
     };
-    let patient = harness.open("p");
-    patient.put_if_absent("k", Bytes::from("x")).await.unwrap();
+    let default_store = harness.open("p");
+    default_store
+        .put_if_absent("k", Bytes::from("x"))
+        .await
+        .unwrap();
     let store = harness.open_with("p", &options);
-    harness.server.inject(Fault::every(Strike::Hang));
+    harness.server.inject(Fault::every(FaultKind::Hang));
     let started = Instant::now();
     let error = store.put_if_absent("l", Bytes::new()).await.unwrap_err();
     assert_eq!(error.kind, StoreErrorKind::Unavailable, "{error}");
@@ -285,26 +294,26 @@ async fn a_server_that_hangs_is_given_up() {
     assert!(upload(&*store, "u", big()).await.is_some());
     assert!(started.elapsed() < Duration::from_secs(10));
     harness.server.clear_faults();
-    assert_eq!(patient.read("k", 0..1).await.unwrap(), "x");
+    assert_eq!(default_store.read("k", 0..1).await.unwrap(), "x");
 }
 
 #[tokio::test]
-async fn a_lost_answer_to_a_put_leaves_the_object_and_says_that_the_key_is_taken() {
+async fn a_lost_put_response_leaves_the_object_and_reports_that_the_key_exists() {
     let harness = Harness::start().await;
     let store = harness.open("p");
     harness
         .server
-        .inject(Fault::once(Strike::LostAnswer, "PutObject"));
+        .inject(Fault::once(FaultKind::LostResponse, "PutObject"));
     let put = store.put_if_absent("k", Bytes::from("mine")).await;
     assert_eq!(put.unwrap_err().kind, StoreErrorKind::Exists);
     assert_eq!(store.read("k", 0..9).await.unwrap(), "mine");
 }
 
 #[tokio::test]
-async fn a_lost_answer_to_the_end_of_an_upload_is_no_success_but_the_object_may_be_there() {
+async fn a_lost_completion_response_fails_the_upload_but_the_object_may_exist() {
     let harness = Harness::start().await;
     let store = harness.open("p");
-    let fault = Fault::once(Strike::LostAnswer, "CompleteMultipartUpload");
+    let fault = Fault::once(FaultKind::LostResponse, "CompleteMultipartUpload");
     harness.server.inject(fault);
     let kind = upload(&*store, "u", big()).await;
     assert_eq!(kind, Some(StoreErrorKind::Unavailable));
@@ -316,10 +325,10 @@ async fn a_lost_answer_to_the_end_of_an_upload_is_no_success_but_the_object_may_
 async fn an_upload_that_fails_or_is_aborted_leaves_no_parts() {
     let harness = Harness::start().await;
     let store = harness.open("p");
-    let fault = Fault::every(Strike::Broken).times(u64::MAX);
+    let fault = Fault::every(FaultKind::InternalError).times(u64::MAX);
     harness.server.inject(fault.on_key("never"));
     assert!(upload(&*store, "never", big()).await.is_some());
-    let once = Fault::once(Strike::Denied, "CompleteMultipartUpload");
+    let once = Fault::once(FaultKind::Denied, "CompleteMultipartUpload");
     harness.server.inject(once);
     assert!(upload(&*store, "denied", big()).await.is_some());
     let mut writer = store.create("aborted").await.unwrap();

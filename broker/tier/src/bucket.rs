@@ -181,7 +181,7 @@ pub struct Newest<T> {
 
 /// Returns the clusters that have objects in a store.
 pub async fn clusters(store: &dyn Store) -> Result<Vec<Uuid>, StoreError> {
-    let names = store.folders("").await?;
+    let names = store.directories("").await?;
     Ok(names.iter().filter_map(|name| keys::uuid(name)).collect())
 }
 
@@ -201,7 +201,7 @@ pub async fn newest_snapshot(
 /// Returns the newest readable offsets snapshot of each group coordinator.
 pub async fn groups(store: &dyn Store, cluster: Uuid) -> Result<Vec<Newest<Snapshot>>, TierError> {
     let mut groups = Vec::new();
-    for directory in store.folders(&format!("{cluster}/groups/")).await? {
+    for directory in store.directories(&format!("{cluster}/groups/")).await? {
         let objects = list_all(store, &format!("{cluster}/groups/{directory}/")).await?;
         let newest = newest(store, objects, SNAPSHOT_BYTES_MAX, |bytes| {
             let message: wire::Snapshot = frame::decode(GROUPS, bytes)?;
@@ -218,7 +218,7 @@ pub async fn topics(
     cluster: Uuid,
 ) -> Result<Vec<(Uuid, Newest<Snapshot>)>, TierError> {
     let mut topics = Vec::new();
-    for name in store.folders(&format!("{cluster}/")).await? {
+    for name in store.directories(&format!("{cluster}/")).await? {
         let Some(topic) = keys::uuid(&name) else {
             continue;
         };

@@ -419,7 +419,7 @@ fn read_bounded(
         .map_err(MetadataError::io("open", path))?;
     let mut bytes = vec![0; bytes_max];
     let read = file
-        .read_at_medium(&mut bytes, 0)
+        .read_at_uncached(&mut bytes, 0)
         .map_err(MetadataError::io("read", path))?;
     bytes.truncate(read);
     Ok(Some(bytes))

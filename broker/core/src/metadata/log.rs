@@ -399,7 +399,7 @@ fn read_all(file: &dyn DiskFile, path: &Path) -> Result<Vec<u8>, MetadataError> 
     }
     let mut bytes = vec![0; len as usize];
     let read = file
-        .read_at_medium(&mut bytes, 0)
+        .read_at_uncached(&mut bytes, 0)
         .map_err(MetadataError::io("read", path))?;
     bytes.truncate(read);
     Ok(bytes)

@@ -199,7 +199,7 @@ impl DiskFile for OsFile {
         Ok(bytes)
     }
 
-    fn read_at_now(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
+    fn read_at_nowait(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         let mut done = 0;
         while let Some(rest) = buf.get_mut(done..).filter(|rest| !rest.is_empty()) {
             let (mut slices, at) = ([IoSliceMut::new(rest)], position + done as u64);
@@ -219,7 +219,7 @@ impl DiskFile for OsFile {
         Ok(done)
     }
 
-    fn read_at_medium(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
+    fn read_at_uncached(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         // Evict the whole file: the page cache keeps data written together in one folio, and does
         // not evict a folio that extends beyond the given range.
         rustix::fs::fadvise(&self.file, 0, None, Advice::DontNeed)?;
@@ -306,10 +306,10 @@ mod tests {
         file.write_at(&[&vec![7; 4 * MIB]], 0).unwrap();
         file.sync().unwrap();
         let mut part = vec![0; MIB / 4];
-        let read = file.read_at_medium(&mut part, MIB as u64).unwrap();
+        let read = file.read_at_uncached(&mut part, MIB as u64).unwrap();
         assert_eq!((read, part[0]), (MIB / 4, 7));
         // The rest of the file is no longer cached.
-        let error = file.read_at_now(&mut part, 3 * MIB as u64).unwrap_err();
+        let error = file.read_at_nowait(&mut part, 3 * MIB as u64).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::WouldBlock);
     }
 

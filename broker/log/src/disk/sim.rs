@@ -323,11 +323,11 @@ impl DiskFile for SimFile {
         self.disk.call(SimOp::Read, &self.path, read)
     }
 
-    fn read_at_now(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
+    fn read_at_nowait(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         self.read_at(buf, position)
     }
 
-    fn read_at_medium(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
+    fn read_at_uncached(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         let read =
             |state: &mut State| Ok(state.tree.content(self.file).read_uncached(buf, position));
         self.disk.call(SimOp::Read, &self.path, read)

@@ -102,14 +102,14 @@ fn a_read_is_short_only_at_the_end(disk: &dyn Disk) {
     let bytes: Vec<u8> = (0..20_000u32).map(|n| (n % 251) as u8).collect();
     file.write_at(&[&bytes], 0).expect("a write");
     for (position, count) in [(0, 20_000), (1, 4096), (4095, 2), (8192, 4096), (19_999, 1)] {
-        for read in [DiskFile::read_at, DiskFile::read_at_medium] {
+        for read in [DiskFile::read_at, DiskFile::read_at_uncached] {
             let mut buf = vec![0; count];
             let got = read(&*file, &mut buf, position as u64);
             assert_eq!(got.expect("a read"), count);
             assert_eq!(buf, bytes[position..position + count]);
         }
         let mut buf = vec![0; count];
-        match file.read_at_now(&mut buf, position as u64) {
+        match file.read_at_nowait(&mut buf, position as u64) {
             // Not every file system supports non-blocking reads.
             Err(error) => assert_eq!(error.kind(), io::ErrorKind::WouldBlock),
             Ok(got) => assert_eq!((got, &*buf), (count, &bytes[position..position + count])),
@@ -128,8 +128,8 @@ fn a_read_is_short_only_at_the_end(disk: &dyn Disk) {
         let read = file.read_vec(len, position as u64).expect("a read");
         assert_eq!(read, bytes[position..position + wanted]);
     }
-    assert_eq!(file.read_at_medium(&mut buf, 20_000).expect("a read"), 0);
-    assert_eq!(file.read_at_medium(&mut [], 0).expect("a read"), 0);
+    assert_eq!(file.read_at_uncached(&mut buf, 20_000).expect("a read"), 0);
+    assert_eq!(file.read_at_uncached(&mut [], 0).expect("a read"), 0);
 }
 
 fn a_gap_reads_as_zeros(disk: &dyn Disk) {
@@ -378,7 +378,7 @@ fn the_device_holds_synced_data(disk: &dyn Disk) {
     disk.sync_dir(Path::new("d")).expect("a sync");
     disk.sync_dir(Path::new("")).expect("a sync");
     let mut buf = [0; 9_100];
-    assert_eq!(file.read_at_medium(&mut buf, 0).expect("a read"), 9_100);
+    assert_eq!(file.read_at_uncached(&mut buf, 0).expect("a read"), 9_100);
     assert_eq!(buf[..100], [0; 100]);
     assert_eq!(buf[100..], [3; 9_000]);
 }

@@ -151,7 +151,7 @@ fn read(disk: &dyn Disk, path: PathBuf) -> Result<MarkFile, LogError> {
         page.fill(0);
         mark_file
             .file
-            .read_at_medium(&mut page, number * PAGE_PAIR_BYTES)
+            .read_at_uncached(&mut page, number * PAGE_PAIR_BYTES)
             .map_err(LogError::io("read", &mark_file.path))?;
         for index in 0..PAIRS_PER_PAGE {
             mark_file.decode_pair(

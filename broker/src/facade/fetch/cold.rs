@@ -6,36 +6,36 @@ use futures::{FutureExt as _, StreamExt as _, stream};
 use headwater_log::LogError;
 
 use super::super::Broker;
-use super::{FetchedPartition, Read, Traffic};
+use super::{FetchedPartition, PartitionRead, Traffic};
 use crate::error::BrokerError;
 use crate::limits::{FETCH_STARVED_BYTES, TIER_READS_MAX};
-use crate::memory::AnswerMemory;
+use crate::memory::ResponseMemory;
 
 /// The remaining capacity of a response. One batch always fits.
-struct Left {
+struct RemainingCapacity {
     bytes: usize,
-    taken: AtomicUsize,
+    reserved: AtomicUsize,
     may_be_empty: bool,
 }
 
-impl Left {
-    fn is_any(&self) -> bool {
-        let taken = self.taken.load(Ordering::Relaxed);
-        taken < self.bytes || (taken == 0 && !self.may_be_empty)
+impl RemainingCapacity {
+    fn has_capacity(&self) -> bool {
+        let reserved = self.reserved.load(Ordering::Relaxed);
+        reserved < self.bytes || (reserved == 0 && !self.may_be_empty)
     }
 
     /// Reserves `bytes` if they fit, and returns whether they did.
-    fn take(&self, bytes: usize) -> bool {
-        let before = self.taken.fetch_add(bytes, Ordering::Relaxed);
+    fn try_reserve(&self, bytes: usize) -> bool {
+        let before = self.reserved.fetch_add(bytes, Ordering::Relaxed);
         let fits = before + bytes <= self.bytes || (before == 0 && !self.may_be_empty);
         if !fits {
-            self.taken.fetch_sub(bytes, Ordering::Relaxed);
+            self.reserved.fetch_sub(bytes, Ordering::Relaxed);
         }
         fits
     }
 }
 
-impl Read {
+impl PartitionRead {
     fn error(&self) -> Option<&LogError> {
         match &self.fetched.result {
             Err(BrokerError::Read { source, .. }) => Some(source),
@@ -54,64 +54,72 @@ impl Broker {
     /// response size.
     pub(super) async fn read_cold(
         &self,
-        reads: &mut [Read],
+        reads: &mut [PartitionRead],
         traffic: &mut Traffic,
         bytes_max: usize,
-        memory: &mut AnswerMemory,
+        memory: &mut ResponseMemory,
     ) {
-        let is_cold = |read: &&mut Read| read.is_cold() || self.is_damaged_copy(read);
-        let cold: Vec<&mut Read> = reads.iter_mut().filter(is_cold).collect();
+        let is_cold = |read: &&mut PartitionRead| read.is_cold() || self.is_damaged_copy(read);
+        let cold: Vec<&mut PartitionRead> = reads.iter_mut().filter(is_cold).collect();
         if cold.is_empty() {
             return;
         }
-        let left = bytes_max.saturating_sub(traffic.bytes);
-        let left = self.memory.answers.exchange_for_cold(memory, left);
-        let part = (left / cold.len()).max(FETCH_STARVED_BYTES);
+        let remaining = bytes_max.saturating_sub(traffic.bytes);
+        let remaining = self.memory.responses.exchange_for_cold(memory, remaining);
+        let share = (remaining / cold.len()).max(FETCH_STARVED_BYTES);
         // Limit concurrency to the number of full shares that fit: anything read beyond that would
         // be discarded.
-        let at_once = (left / part).clamp(1, cold.len().min(TIER_READS_MAX));
-        let left = Left {
-            bytes: left,
-            taken: AtomicUsize::new(0),
+        let concurrency = (remaining / share).clamp(1, cold.len().min(TIER_READS_MAX));
+        let remaining = RemainingCapacity {
+            bytes: remaining,
+            reserved: AtomicUsize::new(0),
             may_be_empty: traffic.bytes > 0,
         };
         let work: Vec<_> = cold
             .into_iter()
-            .map(|read| self.read_cold_one(read, part, &left).boxed())
+            .map(|read| self.read_cold_one(read, share, &remaining).boxed())
             .collect();
-        let results: Vec<Traffic> = stream::iter(work).buffer_unordered(at_once).collect().await;
+        let results: Vec<Traffic> = stream::iter(work)
+            .buffer_unordered(concurrency)
+            .collect()
+            .await;
         *traffic = results.into_iter().fold(*traffic, Traffic::plus);
     }
 
     /// Whether the local copy is damaged and the tier also has the records.
-    fn is_damaged_copy(&self, read: &Read) -> bool {
+    fn is_damaged_copy(&self, read: &PartitionRead) -> bool {
         let damaged = matches!(read.error(), Some(LogError::DataLoss { .. }));
         let at = read.entry.as_ref().filter(|_| damaged);
         at.is_some_and(|(entry, from)| self.is_in_tier(&entry.partition, *from))
     }
 
-    async fn read_cold_one(&self, read: &mut Read, bytes_max: usize, left: &Left) -> Traffic {
+    async fn read_cold_one(
+        &self,
+        read: &mut PartitionRead,
+        bytes_max: usize,
+        budget: &RemainingCapacity,
+    ) -> Traffic {
         let Some((entry, from)) = &read.entry else {
             return Traffic::default();
         };
-        if !left.is_any() {
-            read.fetched = FetchedPartition::nothing(*from, entry.partition.bounds().ok());
+        if !budget.has_capacity() {
+            read.fetched = FetchedPartition::empty(*from, entry.partition.bounds().ok());
             return Traffic::default();
         }
         let bytes_max = bytes_max.min(entry.bytes_max);
         let slice = self.read_tier(&entry.partition, *from, bytes_max).await;
-        let answer = slice.and_then(|slice| {
+        let response = slice.and_then(|slice| {
             let bounds = entry.partition.bounds()?;
-            if !left.take(slice.bytes.len()) {
-                let nothing = FetchedPartition::nothing(*from, Some(bounds));
-                return Ok((nothing, Traffic::default()));
+            if !budget.try_reserve(slice.bytes.len()) {
+                let empty = FetchedPartition::empty(*from, Some(bounds));
+                return Ok((empty, Traffic::default()));
             }
-            let traffic = Traffic::of(&slice.bytes);
-            Ok((FetchedPartition::of(slice, bounds), traffic))
+            let traffic = Traffic::from_batches(&slice.bytes);
+            Ok((FetchedPartition::from_slice(slice, bounds), traffic))
         });
-        match answer {
+        match response {
             Ok((fetched, traffic)) => {
-                self.note_damage(&read.fetched);
+                self.report_damage(&read.fetched);
                 read.fetched = fetched;
                 traffic
             }

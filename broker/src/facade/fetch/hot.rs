@@ -1,20 +1,23 @@
 //! Reads from the local disk.
 
-use super::{FetchedPartition, Read, Traffic};
+use super::{FetchedPartition, PartitionRead, Traffic};
 use crate::error::BrokerError;
 use crate::limits::READ_NOW_PARTITIONS_MAX;
 use crate::partition::tail::TailCache;
 
 /// Reads each partition once, within `bytes_max` in total. The response holds at least one batch if
 /// any is available.
-pub(super) fn read_all(mut reads: Vec<Read>, bytes_max: usize) -> (Vec<Read>, Traffic) {
+pub(super) fn read_all(
+    mut reads: Vec<PartitionRead>,
+    bytes_max: usize,
+) -> (Vec<PartitionRead>, Traffic) {
     let mut total = Traffic::default();
     for read in &mut reads {
-        let left = bytes_max.saturating_sub(total.bytes);
-        if total.bytes > 0 && left == 0 {
+        let remaining = bytes_max.saturating_sub(total.bytes);
+        if total.bytes > 0 && remaining == 0 {
             break;
         }
-        match read_one(read, left, total.bytes > 0) {
+        match read_one(read, remaining, total.bytes > 0) {
             Some(Ok((fetched, traffic))) => {
                 total = total.plus(traffic);
                 read.fetched = fetched;
@@ -27,12 +30,12 @@ pub(super) fn read_all(mut reads: Vec<Read>, bytes_max: usize) -> (Vec<Read>, Tr
 }
 
 fn read_one(
-    read: &Read,
-    left: usize,
+    read: &PartitionRead,
+    remaining: usize,
     may_be_empty: bool,
 ) -> Option<Result<(FetchedPartition, Traffic), BrokerError>> {
     let (entry, from) = read.entry.as_ref()?;
-    let bytes_max = left.min(entry.bytes_max);
+    let bytes_max = remaining.min(entry.bytes_max);
     Some(
         entry
             .partition
@@ -40,11 +43,11 @@ fn read_one(
             .map(|(slice, bounds)| {
                 if may_be_empty && slice.bytes.len() > bytes_max {
                     // The batch does not fit in the remaining space.
-                    let nothing = FetchedPartition::nothing(*from, Some(bounds));
-                    return (nothing, Traffic::default());
+                    let empty = FetchedPartition::empty(*from, Some(bounds));
+                    return (empty, Traffic::default());
                 }
-                let traffic = Traffic::of(&slice.bytes);
-                (FetchedPartition::of(slice, bounds), traffic)
+                let traffic = Traffic::from_batches(&slice.bytes);
+                (FetchedPartition::from_slice(slice, bounds), traffic)
             }),
     )
 }
@@ -52,24 +55,28 @@ fn read_one(
 /// Non-blocking variant of `read_all` for readers at the end of the log. Reads only from memory,
 /// and only amounts too small to justify a blocking thread. Returns `None`, leaving `reads`
 /// unchanged, if that is not enough.
-pub(super) fn read_now(reads: &mut [Read], bytes_max: usize, tails: &TailCache) -> Option<Traffic> {
+pub(super) fn read_now(
+    reads: &mut [PartitionRead],
+    bytes_max: usize,
+    tails: &TailCache,
+) -> Option<Traffic> {
     let mut slices = Vec::with_capacity(reads.len());
-    let (mut taken, mut places) = (0, 0);
+    let (mut bytes_read, mut partitions_read) = (0, 0);
     for read in &*reads {
         let Some((entry, from)) = &read.entry else {
             slices.push(None);
             continue;
         };
         let is_at_end = entry.partition.bounds().ok()?.high_watermark == *from;
-        places += usize::from(!is_at_end);
-        if places > READ_NOW_PARTITIONS_MAX {
+        partitions_read += usize::from(!is_at_end);
+        if partitions_read > READ_NOW_PARTITIONS_MAX {
             return None;
         }
-        let share = entry.bytes_max.min(bytes_max.saturating_sub(taken));
+        let share = entry.bytes_max.min(bytes_max.saturating_sub(bytes_read));
         let (slice, bounds) = entry.partition.read_now(*from, share, tails)?;
-        taken += slice.bytes.len();
+        bytes_read += slice.bytes.len();
         // More data may have arrived since the check, and may not fit.
-        if !slice.bytes.is_empty() && taken > bytes_max {
+        if !slice.bytes.is_empty() && bytes_read > bytes_max {
             return None;
         }
         slices.push(Some((slice, bounds)));
@@ -77,8 +84,8 @@ pub(super) fn read_now(reads: &mut [Read], bytes_max: usize, tails: &TailCache) 
     let mut total = Traffic::default();
     for (read, slice) in reads.iter_mut().zip(slices) {
         if let Some((slice, bounds)) = slice {
-            total = total.plus(Traffic::of(&slice.bytes));
-            read.fetched = FetchedPartition::of(slice, bounds);
+            total = total.plus(Traffic::from_batches(&slice.bytes));
+            read.fetched = FetchedPartition::from_slice(slice, bounds);
         }
     }
     Some(total)

@@ -13,7 +13,7 @@ use crate::partition::read::PartitionRef;
 use crate::tier::head;
 
 impl Broker {
-    pub(in crate::facade) fn head_of(&self, partition: &PartitionRef) -> Option<Head> {
+    pub(in crate::facade) fn tier_head(&self, partition: &PartitionRef) -> Option<Head> {
         let image = self.image();
         image.partition(partition.handle.key)?.tier.map(head)
     }
@@ -27,28 +27,28 @@ impl Broker {
     ) -> Result<ReadSlice, BrokerError> {
         let tier = self.tier()?;
         let failed = |source: TierError| self.tier_error(partition, source);
-        let not_there = TierError::NotInTier {
+        let not_in_tier = TierError::NotInTier {
             requested: from,
             start: from,
             end: from,
         };
         let key = partition.handle.key;
         let bounds = partition.bounds()?;
-        let mut known = None;
+        let mut used_head = None;
         let read = async {
             let _permit = tier.reads.acquire().await;
             // Load the head only after acquiring the permit. Its objects are kept for the grace
             // period, which outlasts any read but not an unbounded wait.
-            let head = self.head_of(partition).ok_or(not_there)?;
-            known = Some(head);
+            let head = self.tier_head(partition).ok_or(not_in_tier)?;
+            used_head = Some(head);
             let limit = bounds.high_watermark.min(head.end);
             let tier = &tier.tier;
             tier.read(key, head.number, from, limit, bytes_max).await
         };
-        let slice = in_time(key, read).await.map_err(failed)?;
+        let slice = with_read_timeout(key, read).await.map_err(failed)?;
         let bytes = slice.bytes.len() as u64;
         self.metrics.tier_read_bytes.inc_by(bytes);
-        if let Some(head) = known.filter(|head| slice.next_offset < head.end) {
+        if let Some(head) = used_head.filter(|head| slice.next_offset < head.end) {
             let (tier, next) = (tier.clone(), slice.next_offset);
             tokio::spawn(async move {
                 if let Some((_permit, bytes)) = tier.read_ahead.permit(key, Instant::now()) {
@@ -62,7 +62,7 @@ impl Broker {
 
     /// Whether the tier has a copy of the record at this offset.
     pub(super) fn is_in_tier(&self, partition: &PartitionRef, offset: Offset) -> bool {
-        let head = self.tier.as_ref().and_then(|_| self.head_of(partition));
+        let head = self.tier.as_ref().and_then(|_| self.tier_head(partition));
         head.is_some_and(|head| (head.start..head.end).contains(&offset))
     }
 
@@ -82,14 +82,14 @@ impl Broker {
         let key = partition.handle.key;
         let find = async {
             let _permit = tier.reads.acquire().await;
-            let Some(head) = self.head_of(partition) else {
+            let Some(head) = self.tier_head(partition) else {
                 return Ok(None);
             };
             let (tier, number) = (&tier.tier, head.number);
             tier.find_time(key, number, log_start, timestamp_ms, DECODED_BYTES_MAX)
                 .await
         };
-        let found = in_time(key, find).await;
+        let found = with_read_timeout(key, find).await;
         let found = found.map_err(|source| self.tier_error(partition, source))?;
         Ok(found.filter(|(offset, _)| *offset < local_start))
     }
@@ -115,17 +115,18 @@ impl Broker {
         }
         if let (
             TierError::NotInTier {
-                requested: asked, ..
+                requested: requested_offset,
+                ..
             },
             Ok(bounds),
         ) = (&source, partition.bounds())
-            && *asked < bounds.log_start
+            && *requested_offset < bounds.log_start
         {
             // Retention has overtaken the reader.
             return BrokerError::OffsetOutOfRange {
                 topic,
                 partition: number,
-                asked: asked.to_i64(),
+                requested: requested_offset.to_i64(),
                 start: bounds.log_start,
                 end: bounds.high_watermark,
             };
@@ -139,14 +140,16 @@ impl Broker {
 }
 
 /// Applies the tier read timeout, so that the reader gets an error if the store does not respond.
-async fn in_time<T>(
+async fn with_read_timeout<T>(
     key: PartitionKey,
     read: impl Future<Output = Result<T, TierError>>,
 ) -> Result<T, TierError> {
-    let late = |_| {
+    let timed_out = |_| {
         let detail = format!("no response within {} s", TIER_READ_TIMEOUT.as_secs());
         let key = format!("{}/{}", key.topic, key.index);
         Err(StoreError::new(StoreErrorKind::Unavailable, "read", &key, detail).into())
     };
-    timeout(TIER_READ_TIMEOUT, read).await.unwrap_or_else(late)
+    timeout(TIER_READ_TIMEOUT, read)
+        .await
+        .unwrap_or_else(timed_out)
 }

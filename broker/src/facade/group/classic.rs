@@ -22,7 +22,7 @@ use crate::facade::Broker;
 pub enum ClassicJoin {
     /// The member was assigned an id and must rejoin with it. Returned only if it set
     /// [`Join::require_known_member_id`].
-    IdGiven(MemberId),
+    MemberIdRequired(MemberId),
     Joined(Box<Joined>),
 }
 
@@ -40,7 +40,7 @@ impl Broker {
         let join = Box::new(join);
         let request = ClassicRequest::Join { join, new_id };
         match self.wait_for_classic(principal, group, request).await? {
-            ClassicAnswer::MemberIdRequired(id) => Ok(ClassicJoin::IdGiven(id)),
+            ClassicAnswer::MemberIdRequired(id) => Ok(ClassicJoin::MemberIdRequired(id)),
             ClassicAnswer::Joined(joined) => Ok(ClassicJoin::Joined(joined)),
             other => unreachable!("unexpected response to a join: {other:?}"),
         }
@@ -69,7 +69,9 @@ impl Broker {
         caller: Caller,
     ) -> Result<(), BrokerError> {
         let request = ClassicRequest::Heartbeat(caller);
-        self.ask_classic(principal, group, request).await.map(drop)
+        self.classic_request(principal, group, request)
+            .await
+            .map(drop)
     }
 
     /// Removes members from the group. Returns a result for each, in order.
@@ -77,11 +79,11 @@ impl Broker {
         &self,
         principal: &Principal,
         group: &GroupKey,
-        leavers: Vec<LeavingMember>,
+        members: Vec<LeavingMember>,
     ) -> Result<Vec<Result<(), Rejection>>, BrokerError> {
-        let request = ClassicRequest::Leave(leavers);
-        match self.ask_classic(principal, group, request).await? {
-            ClassicAnswer::Left(left) => Ok(left),
+        let request = ClassicRequest::Leave(members);
+        match self.classic_request(principal, group, request).await? {
+            ClassicAnswer::Left(results) => Ok(results),
             other => unreachable!("unexpected response to a leave: {other:?}"),
         }
     }
@@ -91,14 +93,11 @@ impl Broker {
         &self,
         principal: &Principal,
         group: &GroupKey,
-        by: Caller,
+        caller: Caller,
         offsets: Vec<(PartitionKey, CommittedOffset)>,
     ) -> Result<Vec<Result<(), Rejection>>, BrokerError> {
-        let request = ClassicRequest::Commit {
-            caller: by,
-            offsets,
-        };
-        match self.ask_classic(principal, group, request).await? {
+        let request = ClassicRequest::Commit { caller, offsets };
+        match self.classic_request(principal, group, request).await? {
             ClassicAnswer::Committed(results) => Ok(results),
             other => unreachable!("unexpected response to a commit: {other:?}"),
         }
@@ -115,20 +114,20 @@ impl Broker {
         let mut draining = self.draining();
         tokio::select! {
             biased;
-            answer = self.ask_classic(principal, group, request) => answer,
+            response = self.classic_request(principal, group, request) => response,
             _ = draining.wait_for(|draining| *draining) => Err(BrokerError::Draining),
         }
     }
 
-    async fn ask_classic(
+    async fn classic_request(
         &self,
         principal: &Principal,
         group: &GroupKey,
         request: ClassicRequest,
     ) -> Result<ClassicAnswer, BrokerError> {
         let request = Request::Classic(request);
-        match self.ask_group(principal, group, request).await? {
-            Response::Classic(answer) => Ok(answer),
+        match self.group_request(principal, group, request).await? {
+            Response::Classic(response) => Ok(response),
             other => unreachable!("unexpected response to a classic request: {other:?}"),
         }
     }

@@ -12,7 +12,7 @@ use crate::facade::Broker;
 
 impl Broker {
     /// Whether the partition's topic is hidden from the principal.
-    pub(super) fn hides(&self, principal: &Principal, key: PartitionKey) -> bool {
+    pub(super) fn is_hidden(&self, principal: &Principal, key: PartitionKey) -> bool {
         let image = self.image();
         let topic = image.topic_by_id(TopicId(key.topic));
         topic.is_some_and(|topic| !self.may_describe(principal, Resource::Topic(&topic.name)))
@@ -24,11 +24,14 @@ impl Broker {
         principal: &Principal,
         group: &GroupKey,
     ) -> Result<GroupDescription, BrokerError> {
-        match self.ask_group(principal, group, Request::Describe).await? {
+        match self
+            .group_request(principal, group, Request::Describe)
+            .await?
+        {
             Response::Group(mut group) => {
                 group
                     .offsets
-                    .retain(|(key, _)| !self.hides(principal, *key));
+                    .retain(|(key, _)| !self.is_hidden(principal, *key));
                 Ok(*group)
             }
             other => unreachable!("unexpected response to a describe request: {other:?}"),
@@ -41,7 +44,7 @@ impl Broker {
         principal: &Principal,
         group: &GroupKey,
     ) -> Result<(), BrokerError> {
-        let deleted = self.ask_group(principal, group, Request::Delete);
+        let deleted = self.group_request(principal, group, Request::Delete);
         deleted.await.map(drop)
     }
 
@@ -54,9 +57,9 @@ impl Broker {
         partitions: Option<Vec<PartitionKey>>,
     ) -> Result<Vec<(PartitionKey, Progress)>, BrokerError> {
         let request = Request::FetchOffsets { partitions };
-        match self.ask_group(principal, group, request).await? {
+        match self.group_request(principal, group, request).await? {
             Response::Offsets(mut offsets) => {
-                offsets.retain(|(key, _)| !self.hides(principal, *key));
+                offsets.retain(|(key, _)| !self.is_hidden(principal, *key));
                 Ok(offsets)
             }
             other => unreachable!("unexpected response to an offset fetch: {other:?}"),
@@ -75,7 +78,7 @@ impl Broker {
             caller: None,
             offsets,
         };
-        match self.ask_group(principal, group, request).await? {
+        match self.group_request(principal, group, request).await? {
             Response::Partitions(results) => Ok(results),
             other => unreachable!("unexpected response to a commit: {other:?}"),
         }
@@ -90,7 +93,7 @@ impl Broker {
         partitions: Vec<PartitionKey>,
     ) -> Result<Vec<Result<(), Rejection>>, BrokerError> {
         let request = Request::DeleteOffsets(partitions);
-        match self.ask_group(principal, group, request).await? {
+        match self.group_request(principal, group, request).await? {
             Response::Partitions(results) => Ok(results),
             other => unreachable!("unexpected response to an offset deletion: {other:?}"),
         }

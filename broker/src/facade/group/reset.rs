@@ -21,7 +21,7 @@ pub enum ResetTo {
 }
 
 /// The result of an offset reset for one partition.
-pub struct Reset {
+pub struct OffsetReset {
     pub partition: Route,
     /// The previous offset.
     pub from: Option<Offset>,
@@ -38,17 +38,17 @@ impl Broker {
         group: &GroupKey,
         partitions: Option<Vec<PartitionKey>>,
         to: ResetTo,
-        only_look: bool,
-    ) -> Result<Vec<Reset>, BrokerError> {
+        dry_run: bool,
+    ) -> Result<Vec<OffsetReset>, BrokerError> {
         self.authorize(principal, Action::Administer, Resource::Group(group))?;
         match self.describe_group(principal, group).await {
-            Ok(found) if !found.members.is_empty() => {
-                let (group, members) = (group.clone(), found.members.len());
+            Ok(description) if !description.members.is_empty() => {
+                let (group, members) = (group.clone(), description.members.len());
                 return Err(Rejection::GroupNotEmpty { group, members }.into());
             }
             // Offsets may be set for a group that does not exist yet.
             Err(error) if error.reason() == Reason::GroupNotFound && partitions.is_some() => {}
-            found => drop(found?),
+            description => drop(description?),
         }
         let offsets = self.group_offsets(principal, group, partitions).await?;
         let image = self.image();
@@ -57,27 +57,27 @@ impl Broker {
             let Some(topic) = image.topic_by_id(TopicId(key.topic)) else {
                 continue;
             };
-            let partition = self.way(
+            let partition = self.authorized_route(
                 principal,
                 Action::Consume,
                 topic.name.as_str(),
                 key.index as i32,
             )?;
             let from = progress.committed().map(|committed| committed.offset);
-            let to = self.target(&partition, from, to).await;
-            resets.push(Reset {
+            let to = self.target_offset(&partition, from, to).await;
+            resets.push(OffsetReset {
                 partition,
                 from,
                 to,
             });
         }
-        if !only_look {
+        if !dry_run {
             self.commit_resets(principal, group, &mut resets).await?;
         }
         Ok(resets)
     }
 
-    async fn target(
+    async fn target_offset(
         &self,
         partition: &Route,
         from: Option<Offset>,
@@ -103,9 +103,9 @@ impl Broker {
         &self,
         principal: &Principal,
         group: &GroupKey,
-        resets: &mut [Reset],
+        resets: &mut [OffsetReset],
     ) -> Result<(), BrokerError> {
-        let mut moved: Vec<&mut Reset> =
+        let mut moved: Vec<&mut OffsetReset> =
             resets.iter_mut().filter(|reset| reset.to.is_ok()).collect();
         let offsets = moved.iter().filter_map(|reset| {
             let committed = CommittedOffset::at(*reset.to.as_ref().ok()?);
@@ -117,8 +117,8 @@ impl Broker {
         }
         let results = self.set_group_offsets(principal, group, offsets).await?;
         for (reset, result) in moved.iter_mut().zip(results) {
-            if let Err(refusal) = result {
-                reset.to = Err(refusal.into());
+            if let Err(rejection) = result {
+                reset.to = Err(rejection.into());
             }
         }
         Ok(())

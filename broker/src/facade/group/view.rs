@@ -48,24 +48,24 @@ impl Broker {
         key: &GroupKey,
     ) -> Result<GroupView, BrokerError> {
         let group = self.describe_group(principal, key).await?;
-        let mut known: BTreeMap<PartitionKey, (Option<MemberId>, Option<CommittedOffset>)> =
+        let mut by_partition: BTreeMap<PartitionKey, (Option<MemberId>, Option<CommittedOffset>)> =
             BTreeMap::new();
         for (partition, committed) in &group.offsets {
-            known.entry(*partition).or_default().1 = Some(committed.clone());
+            by_partition.entry(*partition).or_default().1 = Some(committed.clone());
         }
         for member in &group.members {
             for partition in member.assigned.iter().chain(&member.revoking) {
-                known.entry(*partition).or_default().0 = Some(member.id.clone());
+                by_partition.entry(*partition).or_default().0 = Some(member.id.clone());
             }
         }
-        known.retain(|key, _| !self.hides(principal, *key));
+        by_partition.retain(|key, _| !self.is_hidden(principal, *key));
         let mut partitions = Vec::new();
-        for (key, (member, committed)) in known {
+        for (key, (member, committed)) in by_partition {
             let image = self.image();
             let Some(topic) = image.topic_by_id(TopicId(key.topic)) else {
                 continue;
             };
-            let lag = match self.way_of(principal, topic, key.index as i32) {
+            let lag = match self.route_for(principal, topic, key.index as i32) {
                 Ok(partition) => self.lag(partition, committed.clone()).await,
                 Err(error) => Err(error),
             };
@@ -100,13 +100,13 @@ impl Broker {
         let now_ms = self.clock.now().wall_ms;
         let ms = match (records, partition) {
             (0, _) => Some(0),
-            (_, Route::Here(partition)) => {
-                let shown = partition.published()?;
-                let appended_ms = blocking(move || shown.view.batch_timestamp(next)).await;
+            (_, Route::Local(partition)) => {
+                let published = partition.published()?;
+                let appended_ms = blocking(move || published.view.batch_timestamp(next)).await;
                 appended_ms.map(|appended_ms| now_ms.saturating_sub(appended_ms).max(0) as u64)
             }
             // Only the leader knows the append times.
-            (_, Route::At(_)) => None,
+            (_, Route::Remote(_)) => None,
         };
         Ok(Lag {
             bounds,

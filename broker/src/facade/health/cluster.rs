@@ -33,20 +33,20 @@ impl Broker {
         findings.extend(image.brokers().filter_map(|it| drained(&image, it)));
         findings.extend(self.unverified_leaders(&image));
         findings.extend(too_few_in_sync(&image));
-        findings.extend(replication(&image));
+        findings.extend(replication_findings(&image));
         findings
     }
 
     fn unverified_leaders(&self, image: &Image) -> Option<Finding> {
-        let own = self.identity.broker_id;
-        let affected = Affected::find(image, |topic, index, partition| {
-            partition.isr == [own]
+        let own_id = self.identity.broker_id;
+        let affected = AffectedPartitions::find(image, |topic, index, partition| {
+            partition.isr == [own_id]
                 && !partition.eligible.is_empty()
                 && partition.eligible.iter().all(|id| is_down(image, *id))
                 && (self.published(topic, index)).is_some_and(|it| it.unverified.is_some())
         })?;
         let fault = format!(
-            "that broker {own} cannot serve until {} can confirm its log",
+            "that broker {own_id} cannot serve until {} can confirm its log",
             brokers(&affected.eligible)
         );
         Some(affected.finding(Reason::LeaderUnverified, &fault))
@@ -105,46 +105,48 @@ fn drained(image: &Image, broker: &Registered) -> Option<Finding> {
     }
 }
 
-fn has_too_few(topic: &Topic, partition: &Partition) -> bool {
+fn is_under_min_isr(topic: &Topic, partition: &Partition) -> bool {
     partition.leader.is_some() && partition.isr.len() < topic.min_in_sync() as usize
 }
 
 fn too_few_in_sync(image: &Image) -> Option<Finding> {
-    let affected = Affected::find(image, |topic, _, partition| has_too_few(topic, partition))?;
+    let affected = AffectedPartitions::find(image, |topic, _, partition| {
+        is_under_min_isr(topic, partition)
+    })?;
     let fault =
         "with fewer replicas in sync than their topics require, which reject writes with acks=all";
     let finding = affected.finding(Reason::TooFewInSync, fault);
     Some(finding.with_remedy(affected.remedy(image)))
 }
 
-fn replication(image: &Image) -> impl Iterator<Item = Finding> {
-    let behind = Affected::find(image, |topic, _, partition| {
+fn replication_findings(image: &Image) -> impl Iterator<Item = Finding> {
+    let lagging = AffectedPartitions::find(image, |topic, _, partition| {
         let replicas = partition.final_replicas();
         let awaits_broker = |id: &BrokerId| !partition.isr.contains(id) && is_down(image, *id);
         partition.leader.is_some()
             && (partition.isr.len() < replicas.len() || replicas.iter().any(awaits_broker))
-            && !has_too_few(topic, partition)
+            && !is_under_min_isr(topic, partition)
     });
-    let staying = image.remaining_brokers().count();
+    let remaining_brokers = image.remaining_brokers().count();
     // The groups topic gains replicas automatically.
-    let short = Affected::find(image, |topic, _, partition| {
+    let under_replicated = AffectedPartitions::find(image, |topic, _, partition| {
         let factor = topic.replication_factor as usize;
         image.groups_topic() != Some(topic.id)
             && partition.final_replicas().len() < factor
-            && factor <= staying
+            && factor <= remaining_brokers
     });
-    let leaderless = Affected::find(image, |_, _, partition| partition.leader.is_none());
+    let leaderless = AffectedPartitions::find(image, |_, _, partition| partition.leader.is_none());
     let findings = [
         leaderless.map(|affected| {
             let fault = "without a leader, which can be neither written nor read";
             affected.finding(Reason::NoLeader, fault)
         }),
-        behind.map(|affected| {
+        lagging.map(|affected| {
             let finding =
                 affected.finding(Reason::ReplicasBehind, "with replicas that are not in sync");
             finding.with_remedy(affected.remedy(image))
         }),
-        short.map(|affected| {
+        under_replicated.map(|affected| {
             let fault = "with fewer replicas than their topic's replication factor";
             let finding = affected.finding(Reason::ReplicasBehind, fault);
             finding.with_remedy(
@@ -157,7 +159,7 @@ fn replication(image: &Image) -> impl Iterator<Item = Finding> {
 
 /// The partitions affected by one fault.
 #[derive(Default)]
-struct Affected<'a> {
+struct AffectedPartitions<'a> {
     partitions: usize,
     topics: usize,
     names: Vec<&'a str>,
@@ -166,12 +168,12 @@ struct Affected<'a> {
     eligible: BTreeSet<BrokerId>,
 }
 
-impl<'a> Affected<'a> {
+impl<'a> AffectedPartitions<'a> {
     fn find(
         image: &'a Image,
         has_fault: impl Fn(&Topic, usize, &Partition) -> bool,
     ) -> Option<Self> {
-        let mut affected = Affected::default();
+        let mut affected = AffectedPartitions::default();
         for topic in image.all_topics() {
             let before = affected.partitions;
             let partitions = topic.partitions.iter().enumerate();

@@ -10,19 +10,19 @@ impl Broker {
     /// Resolves `TIER_OBJECT_LOST` on all brokers for partitions that a verification found intact.
     pub(crate) async fn resolve_lost_objects(&self, partitions: &[String]) {
         self.remote()
-            .resolve_everywhere(&self.findings, partitions)
+            .resolve_on_all_brokers(&self.findings, partitions)
             .await;
     }
 
     pub(super) fn is_resolved(&self, finding: &Finding) -> bool {
-        let (image, own) = (self.image(), self.identity.broker_id);
+        let (image, own_id) = (self.image(), self.identity.broker_id);
         match finding.reason {
             // Critical if some partition had no other copy.
             Reason::StorageRolledBack | Reason::JournalDamaged
                 if finding.severity < Severity::Critical =>
             {
                 let mut partitions = image.all_partitions();
-                partitions.all(|(_, it)| !it.replicas.contains(&own) || it.isr.contains(&own))
+                partitions.all(|(_, it)| !it.replicas.contains(&own_id) || it.isr.contains(&own_id))
             }
             Reason::DataLoss | Reason::TierObjectLost | Reason::PartitionOffline => {
                 is_deleted(&image, &finding.subject)

@@ -18,13 +18,13 @@ use tokio::sync::mpsc;
 use tokio::time::sleep;
 
 use super::super::{convert, offsets, status};
-use super::news::News;
+use super::event::MemberEvent;
 use crate::auth::{Action, Principal};
 use crate::error::BrokerError;
 use crate::facade::Broker;
-use crate::group::Attendance;
+use crate::group::AssignmentWatch;
 use crate::partition::read::Position;
-use crate::peer::forward::LOOK_INTERVAL;
+use crate::peer::forward::ASSIGNMENT_POLL_INTERVAL;
 
 /// A group member that is connected to this broker.
 pub(super) struct Member {
@@ -35,15 +35,15 @@ pub(super) struct Member {
     /// The member's identity at the coordinator, with the epoch of the latest assignment that the
     /// client has confirmed.
     caller: Caller,
-    attendance: Attendance,
+    assignment_watch: AssignmentWatch,
     /// Epoch of the latest assignment sent to the client.
-    told: GroupEpoch,
-    reads: BTreeSet<PartitionKey>,
-    say: mpsc::Sender<News>,
+    sent_epoch: GroupEpoch,
+    assigned: BTreeSet<PartitionKey>,
+    events: mpsc::Sender<MemberEvent>,
 }
 
 /// A member's initial state after joining.
-pub(super) struct First {
+pub(super) struct InitialAssignment {
     assignment: Assignment,
     /// The offsets at which a returning member resumes the partitions it has kept.
     positions: HashMap<PartitionKey, Offset>,
@@ -57,13 +57,13 @@ impl Member {
         join: Join,
         start: Position,
         mut positions: HashMap<PartitionKey, Offset>,
-        say: mpsc::Sender<News>,
-    ) -> Result<(Member, First), BrokerError> {
+        events: mpsc::Sender<MemberEvent>,
+    ) -> Result<(Member, InitialAssignment), BrokerError> {
         // Register before joining, so that no notification is missed.
         let attendance = broker.attend_group(group.clone(), join.member.clone());
         let (member, instance, epoch) = (join.member.clone(), join.instance.clone(), join.epoch);
         let joined = broker
-            .ask_group(&principal, &group, Request::Join(Box::new(join)))
+            .group_request(&principal, &group, Request::Join(Box::new(join)))
             .await?;
         let Response::Joined {
             join_epoch: joined,
@@ -85,12 +85,12 @@ impl Member {
             principal,
             group,
             start,
-            attendance,
-            told: GroupEpoch::default(),
-            reads: BTreeSet::new(),
-            say,
+            assignment_watch: attendance,
+            sent_epoch: GroupEpoch::default(),
+            assigned: BTreeSet::new(),
+            events,
         };
-        let first = First {
+        let first = InitialAssignment {
             assignment,
             positions,
         };
@@ -98,30 +98,35 @@ impl Member {
     }
 
     /// Processes the client's messages until it leaves or its stream ends.
-    pub(super) async fn run(mut self, first: First, requests: Receiving<v1::ConsumeRequest>) {
+    pub(super) async fn run(
+        mut self,
+        first: InitialAssignment,
+        requests: Receiving<v1::ConsumeRequest>,
+    ) {
         if let Err(error) = self.serve(first, requests).await {
-            self.say(News::Failed(error)).await;
+            self.emit(MemberEvent::Failed(error)).await;
         }
     }
 
     async fn serve(
         &mut self,
-        first: First,
+        first: InitialAssignment,
         mut requests: Receiving<v1::ConsumeRequest>,
     ) -> Result<(), BrokerError> {
-        self.follow(first.assignment, &first.positions).await?;
+        self.apply_assignment(first.assignment, &first.positions)
+            .await?;
         loop {
             let request = tokio::select! {
                 request = requests.message() => request,
-                () = self.attendance.news() => {
-                    self.beat().await?;
+                () = self.assignment_watch.changed() => {
+                    self.heartbeat().await?;
                     continue;
                 }
-                () = sleep(LOOK_INTERVAL), if self.is_coordinated_elsewhere() => {
-                    self.beat().await?;
+                () = sleep(ASSIGNMENT_POLL_INTERVAL), if self.has_remote_coordinator() => {
+                    self.heartbeat().await?;
                     continue;
                 }
-                () = self.say.closed() => return Ok(()),
+                () = self.events.closed() => return Ok(()),
             };
             // A broken stream does not make the member leave the group.
             let Ok(Some(request)) = request else {
@@ -130,19 +135,24 @@ impl Member {
             match request.message {
                 Some(ClientMessage::Heartbeat(heartbeat)) => {
                     self.confirm(heartbeat.epoch)?;
-                    self.beat().await?;
+                    self.heartbeat().await?;
                 }
-                Some(ClientMessage::Credit(credit)) => self.say(News::Credit(credit.bytes)).await,
+                Some(ClientMessage::Credit(credit)) => {
+                    self.emit(MemberEvent::Credit(credit.bytes)).await
+                }
                 Some(ClientMessage::Commit(commit)) => self.commit(commit).await?,
                 Some(ClientMessage::Seek(seek)) => self.seek(seek).await,
                 Some(ClientMessage::Pause(pause)) => {
                     let (broker, principal) = (&self.broker, &self.principal);
-                    let asked = &pause.partitions;
-                    let paused = offsets::partitions(broker, principal, Action::Consume, asked)?;
-                    self.say(News::Pause(paused.into_iter().collect())).await;
+                    let requested = &pause.partitions;
+                    let paused =
+                        offsets::partitions(broker, principal, Action::Consume, requested)?;
+                    self.emit(MemberEvent::Pause(paused.into_iter().collect()))
+                        .await;
                 }
                 Some(ClientMessage::Leave(_)) => {
-                    self.ask(Request::Leave(self.caller.clone())).await?;
+                    self.call_coordinator(Request::Leave(self.caller.clone()))
+                        .await?;
                     return Ok(());
                 }
                 Some(ClientMessage::Open(_)) => {
@@ -159,30 +169,30 @@ impl Member {
 
     /// Whether another broker coordinates the group. If so, this broker is not notified of new
     /// assignments.
-    fn is_coordinated_elsewhere(&self) -> bool {
+    fn has_remote_coordinator(&self) -> bool {
         let coordinator = self.broker.coordinator_of(&self.group);
         coordinator.is_some_and(|coordinator| coordinator != self.broker.id())
     }
 
-    async fn ask(&self, request: Request) -> Result<Response, BrokerError> {
+    async fn call_coordinator(&self, request: Request) -> Result<Response, BrokerError> {
         self.broker
-            .ask_group(&self.principal, &self.group, request)
+            .group_request(&self.principal, &self.group, request)
             .await
     }
 
     /// Sends an event to the response stream. A closed channel is detected in `serve`.
-    async fn say(&self, news: News) {
-        drop(self.say.send(news).await);
+    async fn emit(&self, event: MemberEvent) {
+        drop(self.events.send(event).await);
     }
 
     /// Records that the client has applied the assignment of `epoch` and released the revoked
     /// partitions.
     fn confirm(&mut self, epoch: i64) -> Result<(), BrokerError> {
         let epoch = GroupEpoch(u64::try_from(epoch).unwrap_or_default());
-        if epoch > self.told {
+        if epoch > self.sent_epoch {
             let message = format!(
                 "{epoch} was never sent on this stream; the latest is {}",
-                self.told
+                self.sent_epoch
             );
             return Err(BrokerError::invalid("heartbeat.epoch", message));
         }
@@ -191,53 +201,56 @@ impl Member {
     }
 
     /// Sends a heartbeat, and applies the new assignment if there is one.
-    async fn beat(&mut self) -> Result<(), BrokerError> {
-        let heartbeat = self.ask(Request::Heartbeat(self.caller.clone())).await;
-        let followed = match heartbeat {
-            Ok(Response::Heartbeat(Some(assignment))) if assignment.epoch > self.told => {
-                self.follow(assignment, &HashMap::new()).await
+    async fn heartbeat(&mut self) -> Result<(), BrokerError> {
+        let heartbeat = self
+            .call_coordinator(Request::Heartbeat(self.caller.clone()))
+            .await;
+        let result = match heartbeat {
+            Ok(Response::Heartbeat(Some(assignment))) if assignment.epoch > self.sent_epoch => {
+                self.apply_assignment(assignment, &HashMap::new()).await
             }
             heartbeat => heartbeat.map(drop),
         };
-        match followed {
+        match result {
             // The next heartbeat retries, unless the coordinator has moved to another broker.
-            Err(error @ BrokerError::CoordinatedElsewhere { .. }) => Err(error),
+            Err(error @ BrokerError::NotCoordinator { .. }) => Err(error),
             Err(error) if error.reason() == Reason::NotCoordinator => Ok(()),
-            followed => followed,
+            result => result,
         }
     }
 
-    async fn follow(
+    async fn apply_assignment(
         &mut self,
         assignment: Assignment,
         positions: &HashMap<PartitionKey, Offset>,
     ) -> Result<(), BrokerError> {
         let Assignment { epoch, partitions } = assignment;
         let partitions: BTreeSet<_> = partitions.into_iter().collect();
-        let new: Vec<_> = partitions.difference(&self.reads).copied().collect();
+        let new: Vec<_> = partitions.difference(&self.assigned).copied().collect();
         let (broker, principal) = (&self.broker, &self.principal);
         let member = Caller {
             epoch,
             ..self.caller.clone()
         };
-        let beginning = broker.begin(principal, &self.group, &member, new, self.start);
-        let mut beginning = beginning.await?;
-        for (partition, offset) in &mut beginning.read {
+        let start_positions =
+            broker.start_positions(principal, &self.group, &member, new, self.start);
+        let mut start_positions = start_positions.await?;
+        for (partition, offset) in &mut start_positions.read {
             if let (Ok(offset), Some(position)) = (offset, positions.get(&partition.key())) {
                 *offset = *position;
             }
         }
-        for partition in &mut beginning.elsewhere {
+        for partition in &mut start_positions.remote {
             if let Some(position) = positions.get(&partition.key) {
-                partition.place = Position::Offset(position.to_i64());
+                partition.position = Position::Offset(position.to_i64());
             }
         }
-        self.told = epoch;
-        self.reads.clone_from(&partitions);
-        self.say(News::Assigned {
+        self.sent_epoch = epoch;
+        self.assigned.clone_from(&partitions);
+        self.emit(MemberEvent::Assigned {
             epoch,
             partitions,
-            beginning,
+            start_positions,
         })
         .await;
         Ok(())
@@ -256,41 +269,46 @@ impl Member {
             request_seq: commit.request_seq,
             offsets: committed.await?,
         };
-        self.say(News::Tell(Message::Committed(committed))).await;
+        self.emit(MemberEvent::Send(Message::Committed(committed)))
+            .await;
         Ok(())
     }
 
     async fn seek(&mut self, seek: v1::ConsumeSeek) {
-        match self.find(&seek).await {
-            Ok((partition, offset)) => self.say(News::Seek(partition, offset)).await,
+        match self.resolve_seek(&seek).await {
+            Ok((partition, offset)) => self.emit(MemberEvent::Seek(partition, offset)).await,
             Err(error) => {
-                let sought = v1::ConsumeSought {
+                let response = v1::ConsumeSought {
                     topic: seek.topic,
                     partition: seek.partition,
                     next_offset: 0,
                     error: Some(status::entry(&error)),
                 };
-                self.say(News::Tell(Message::Sought(sought))).await;
+                self.emit(MemberEvent::Send(Message::Sought(response)))
+                    .await;
             }
         }
     }
 
-    async fn find(&self, seek: &v1::ConsumeSeek) -> Result<(PartitionKey, Offset), BrokerError> {
+    async fn resolve_seek(
+        &self,
+        seek: &v1::ConsumeSeek,
+    ) -> Result<(PartitionKey, Offset), BrokerError> {
         let position = convert::position(seek.position)?;
         let (principal, topic) = (&self.principal, &seek.topic);
-        let partition = self
-            .broker
-            .way(principal, Action::Consume, topic, seek.partition)?;
+        let partition =
+            self.broker
+                .authorized_route(principal, Action::Consume, topic, seek.partition)?;
         let key = partition.key();
-        if !self.reads.contains(&key) {
+        if !self.assigned.contains(&key) {
             let image = self.broker.image();
             let topic = image.topic_by_id(TopicId(key.topic));
-            let refusal = topic.map(|topic| Rejection::NotAssigned {
+            let rejection = topic.map(|topic| Rejection::NotAssigned {
                 topic: topic.name.clone(),
                 partition: PartitionIdx(key.index),
                 member: self.caller.member.clone(),
             });
-            return Err(refusal
+            return Err(rejection
                 .unwrap_or(Rejection::UnknownPartition { partition: key })
                 .into());
         }

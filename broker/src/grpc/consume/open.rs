@@ -13,46 +13,46 @@ use headwater_proto::v1;
 use headwater_record::Offset;
 use uuid::Uuid;
 
-use super::super::cursors::Reading;
-use super::super::limit::Origin;
+use super::super::cursors::CursorReader;
+use super::super::transport::Origin;
 use super::super::{convert, fetched};
 use crate::auth::{Action, Principal};
 use crate::error::BrokerError;
 use crate::facade::Broker;
-use crate::limits::ANSWER_BYTES;
-use crate::memory::Held;
+use crate::limits::RESPONSE_BYTES_DEFAULT;
+use crate::memory::HeldMemory;
 use crate::partition::read::Position;
 
 /// A session survives two missed heartbeats.
 const HEARTBEATS_PER_SESSION: u32 = 3;
 
 /// The validated options of a `ConsumeOpen` message.
-pub(super) struct Opened {
+pub(super) struct ConsumeOptions {
     pub(super) group: GroupKey,
     pub(super) join: Join,
     /// Start position for partitions in which the group has no offset.
     pub(super) start: Position,
     /// The previous offsets of a returning member.
     pub(super) positions: HashMap<PartitionKey, Offset>,
-    pub(super) reading: Reading,
+    pub(super) cursor_reader: CursorReader,
     pub(super) credit_bytes: i64,
 }
 
-impl Opened {
-    pub(super) fn read(
+impl ConsumeOptions {
+    pub(super) fn parse(
         broker: &Broker,
         principal: &Principal,
         origin: Origin,
-        held: Held,
+        held: HeldMemory,
         open: v1::ConsumeOpen,
-    ) -> Result<Opened, BrokerError> {
+    ) -> Result<ConsumeOptions, BrokerError> {
         let start = match open.start {
             None => Position::Latest,
             start => convert::position(start)?,
         };
         let buffer_bytes = broker.limits().subscribe_buffer_bytes;
         let credit_bytes = match open.credit_bytes {
-            0 => ANSWER_BYTES as i64,
+            0 => RESPONSE_BYTES_DEFAULT as i64,
             bytes if bytes > 0 => bytes,
             bytes => {
                 return Err(BrokerError::invalid(
@@ -61,22 +61,22 @@ impl Opened {
                 ));
             }
         };
-        let positions = open.positions.iter().filter_map(|place| {
-            let (topic, partition) = (&place.topic, place.partition);
+        let positions = open.positions.iter().filter_map(|position| {
+            let (topic, partition) = (&position.topic, position.partition);
             // Ignore partitions that no longer exist.
             let key = broker.partition_key(principal, Action::Consume, topic, partition);
-            Some((key.ok()?, Offset::from_i64(place.offset)?))
+            Some((key.ok()?, Offset::from_i64(position.offset)?))
         });
-        Ok(Opened {
+        Ok(ConsumeOptions {
             group: broker.group_key(&open.namespace, &open.group)?,
             start,
             positions: positions.collect(),
-            reading: Reading {
+            cursor_reader: CursorReader {
                 principal: principal.clone(),
-                records: fetched::encoding(open.encoding)?,
-                bytes_max: convert::size("max_bytes", open.max_bytes, ANSWER_BYTES)?
+                decode_records: fetched::wants_records(open.encoding)?,
+                bytes_max: convert::size("max_bytes", open.max_bytes, RESPONSE_BYTES_DEFAULT)?
                     .min(buffer_bytes),
-                reader: origin.cutoff.clone(),
+                close_handle: origin.close_handle.clone(),
                 held,
             },
             credit_bytes,
@@ -115,7 +115,7 @@ impl Opened {
     }
 
     /// Builds the response that the member receives once it has joined.
-    pub(super) fn answer(&self) -> v1::ConsumeOpened {
+    pub(super) fn response(&self) -> v1::ConsumeOpened {
         let session_timeout_ms = self.join.session_timeout_ms;
         v1::ConsumeOpened {
             member_id: self.join.member.to_string(),
@@ -169,13 +169,13 @@ fn assignor(assignor: i32) -> Result<Assignor, BrokerError> {
     }
 }
 
-fn timeout(field: &str, given_ms: i32, default_ms: u32) -> Result<u32, BrokerError> {
-    match u32::try_from(given_ms) {
+fn timeout(field: &str, requested_ms: i32, default_ms: u32) -> Result<u32, BrokerError> {
+    match u32::try_from(requested_ms) {
         Ok(0) => Ok(default_ms),
-        Ok(given_ms) => Ok(given_ms),
+        Ok(requested_ms) => Ok(requested_ms),
         Err(_) => Err(BrokerError::invalid(
             field,
-            format!("{given_ms} is negative"),
+            format!("{requested_ms} is negative"),
         )),
     }
 }

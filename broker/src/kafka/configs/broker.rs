@@ -72,7 +72,7 @@ fn read_only(entry: DescribeConfigsResourceResult) -> DescribeConfigsResourceRes
 #[rustfmt::skip]
 fn identity(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let (id, image) = (caller.broker.id(), caller.broker.image());
-    let rack = image.broker(id).map(|own| &own.rack).filter(|rack| !rack.is_empty());
+    let rack = image.broker(id).map(|registration| &registration.rack).filter(|rack| !rack.is_empty());
     let settings = &caller.settings;
     vec![
         setting("authorizer.class.name", Type::String, "", Some("")),

@@ -82,9 +82,12 @@ pub(in crate::kafka) fn of_topic(
     let has_tier = caller.settings.tier.is_some();
     config.tiering = config.tiering.filter(|tiering| has_tier || !tiering);
     KAFKA_KEYS.iter().filter_map(move |key| {
-        let own = config.kafka_value(key);
-        let own = own.map(|value| Source::Topic.synonym(key.name, value));
-        let synonyms = own.into_iter().chain(defaults.synonyms(key)).collect();
+        let topic_value = config.kafka_value(key);
+        let topic_value = topic_value.map(|value| Source::Topic.synonym(key.name, value));
+        let synonyms = topic_value
+            .into_iter()
+            .chain(defaults.synonyms(key))
+            .collect();
         let mut entry = entry(key.name, key.syntax.into(), synonyms);
         if entry.value.is_none() {
             entry.value = Some(value(&defaults.configured, key)?.into());

@@ -14,7 +14,7 @@ impl Reconciler {
         let mut removed = self.trash.stored_replicas()?;
         removed.retain(|key| {
             let partition = self.image.partition(*key);
-            partition.is_some_and(|it| !it.replicas.contains(&self.own))
+            partition.is_some_and(|it| !it.replicas.contains(&self.own_id))
         });
         self.open(&removed, clean);
         self.removed.extend(removed);
@@ -23,14 +23,14 @@ impl Reconciler {
 
     /// Makes the removed replicas follow their current leaders. One that is assigned again keeps
     /// its log.
-    pub(super) fn update_removed(&mut self, taken_away: &[PartitionKey]) {
-        self.removed.extend(taken_away);
+    pub(super) fn update_removed(&mut self, newly_removed: &[PartitionKey]) {
+        self.removed.extend(newly_removed);
         for key in self.removed.clone() {
             let Some(partition) = self.image.partition(key) else {
                 self.delete_removed(key);
                 continue;
             };
-            if partition.replicas.contains(&self.own) {
+            if partition.replicas.contains(&self.own_id) {
                 self.removed.remove(&key);
                 self.send_tiered(key);
             }
@@ -46,11 +46,11 @@ impl Reconciler {
             let Some((published, partition)) = published.zip(self.image.partition(key)) else {
                 continue;
             };
-            conflicts.extend(self.conflict(key, published.agreement));
+            conflicts.extend(self.conflict(key, published.log_match));
             if published.role_epoch != partition.leader_epoch {
                 continue;
             }
-            match Disposal::decide(partition, self.own, published.agreement) {
+            match Disposal::decide(partition, self.own_id, published.log_match) {
                 Disposal::Keep => continue,
                 Disposal::Delete => self.delete_removed(key),
                 Disposal::Reset => {
@@ -84,7 +84,7 @@ impl Reconciler {
         };
         let message = format!(
             "broker {} holds the committed records {from} to {} in {}, and the leader does not",
-            self.own,
+            self.own_id,
             committed.get() - 1,
             Log::dir(key).display()
         );

@@ -11,11 +11,11 @@ use crate::findings::{Finding, FindingReason};
 use crate::metadata::{Decision, send};
 
 /// The pending result of a replica report.
-type Reported = oneshot::Receiver<Decision>;
+type PendingReport = oneshot::Receiver<Decision>;
 
 impl Reconciler {
     /// Takes the next step for every faulty or offline replica. Returns whether that left files to unlink.
-    pub(super) fn repair(&mut self, link: &Link, reported: &mut Option<Reported>) -> bool {
+    pub(super) fn repair(&mut self, link: &Link, reported: &mut Option<PendingReport>) -> bool {
         if self.image.brokers().count() < 2 {
             return false;
         }
@@ -27,14 +27,14 @@ impl Reconciler {
         let unopened = self.unopened.iter().map(|key| (*key, Condition::Unopened));
         let (mut conditions, mut discarded) = (Vec::new(), Vec::new());
         for (key, condition) in open.chain(unopened) {
-            match self.image.repair(key, self.own, condition) {
+            match self.image.repair(key, self.own_id, condition) {
                 Some(Repair::Discard) => discarded.push(key),
                 Some(_) => conditions.push((key, condition)),
                 None => {}
             }
         }
         let is_pending =
-            |answer: &mut Reported| matches!(answer.try_recv(), Err(TryRecvError::Empty));
+            |response: &mut PendingReport| matches!(response.try_recv(), Err(TryRecvError::Empty));
         if !conditions.is_empty() && !reported.as_mut().is_some_and(is_pending) {
             *reported = self.send_report(link, conditions);
         }
@@ -48,8 +48,8 @@ impl Reconciler {
         &self,
         link: &Link,
         mut conditions: Vec<(PartitionKey, Condition)>,
-    ) -> Option<Reported> {
-        let broker = self.image.broker(self.own)?.peer();
+    ) -> Option<PendingReport> {
+        let broker = self.image.broker(self.own_id)?.peer();
         conditions.truncate(REPLICA_REPORTS_PER_COMMAND_MAX);
         let report = Command::ReportReplicas(ReportReplicas { broker, conditions });
         let level = report.feature_level();
@@ -65,7 +65,7 @@ impl Reconciler {
         let topic = self.image.topic_by_id(TopicId(key.topic))?.name.to_string();
         self.close([key].into_iter());
         if let Err(error) = self.trash.delete_replica(key) {
-            self.offline(&topic, key, &error);
+            self.mark_offline(&topic, key, &error);
             return None;
         }
         self.open(&[key], false);
@@ -80,7 +80,7 @@ impl Reconciler {
         self.findings.remove(FindingReason::DataLoss, &subject);
         let message = format!(
             "the replica on broker {} was damaged and was deleted, to be copied from the leader",
-            self.own
+            self.own_id
         );
         self.findings.add(Finding::new(
             FindingReason::ReplicaRebuilt,

@@ -21,9 +21,9 @@ use headwater_wait::Wait;
 use prometheus_client::registry::Registry;
 use uuid::Uuid;
 
-use self::gated::{Gate, Gated};
+use self::gated::{Gate, GatedDisk};
 use super::super::handle::PartitionHandle;
-use super::super::message::{Open, Tiered};
+use super::super::message::{OpenRequest, TieredRange};
 use super::super::read::PartitionRef;
 use super::super::tail::TailCache;
 use super::*;
@@ -34,7 +34,7 @@ use crate::storage::Storage;
 const SEGMENT_BYTES: u64 = 64 << 10;
 const WAIT: Wait = Wait::seconds(20).every_ms(1);
 
-struct Bench {
+struct Fixture {
     _dir: tempfile::TempDir,
     storage: Arc<Storage>,
     handle: Arc<PartitionHandle>,
@@ -42,14 +42,14 @@ struct Bench {
     marks: Arc<MarkStore>,
 }
 
-impl Bench {
-    fn start() -> Bench {
-        Bench::start_on(|disk| disk)
+impl Fixture {
+    fn start() -> Fixture {
+        Fixture::start_on(|disk| disk)
     }
 
-    fn start_on(around: impl FnOnce(Arc<dyn Disk>) -> Arc<dyn Disk>) -> Bench {
+    fn start_on(wrap: impl FnOnce(Arc<dyn Disk>) -> Arc<dyn Disk>) -> Fixture {
         let dir = tempfile::tempdir().unwrap();
-        let disk = around(Arc::new(OsDisk::open(dir.path()).unwrap()));
+        let disk = wrap(Arc::new(OsDisk::open(dir.path()).unwrap()));
         let marks = Arc::new(MarkStore::open(disk.clone(), 1).unwrap());
         let (journal, _) = Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 1).unwrap();
         let log = LogEnv {
@@ -73,7 +73,7 @@ impl Bench {
             retention_interval: Duration::from_millis(100),
             fetches: Arc::default(),
             in_sync: Arc::default(),
-            session: crate::session::Session::endless(),
+            session: crate::session::Session::never_expiring(),
         });
         let shard = start(0, env).unwrap();
         let key = PartitionKey {
@@ -82,8 +82,8 @@ impl Bench {
         };
         let handle = PartitionHandle::new(key, shard.clone());
         let (done, opened) = oneshot::channel();
-        shard.send(Message::Open(Box::new(Open {
-            shown: handle.shown.clone(),
+        shard.send(Message::Open(Box::new(OpenRequest {
+            publisher: handle.publisher.clone(),
             config: config(),
             role: Role::Lead {
                 unclean: None,
@@ -98,7 +98,7 @@ impl Bench {
             done,
         })));
         opened.blocking_recv().unwrap().unwrap();
-        Bench {
+        Fixture {
             _dir: dir,
             storage,
             handle,
@@ -111,18 +111,19 @@ impl Bench {
         self.handle.append_one()
     }
 
-    fn assert_refused(&self) {
-        let refused = self.append().unwrap_err().to_string();
-        assert!(refused.contains("storage is full"), "{refused}");
+    fn assert_rejected(&self) {
+        let rejected = self.append().unwrap_err().to_string();
+        assert!(rejected.contains("storage is full"), "{rejected}");
     }
 
     fn tiered(&self, end: u64) {
-        let tiered = Tiered {
+        let tiered = TieredRange {
             start: Offset::ZERO,
             end: Offset::new(end),
             eager: false,
         };
-        self.shard.send(Message::To(self.handle.key, tiered.into()));
+        self.shard
+            .send(Message::Input(self.handle.key, tiered.into()));
     }
 
     fn view(&self) -> LogView {
@@ -134,10 +135,10 @@ impl Bench {
     }
 
     #[track_caller]
-    fn until(&self, so: impl Fn(&LogView) -> bool) {
+    fn until(&self, condition: impl Fn(&LogView) -> bool) {
         WAIT.until_blocking("a view of the log", || {
             let view = self.view();
-            so(&view)
+            condition(&view)
                 .then_some(())
                 .ok_or_else(|| format!("local start {}", view.local_start()))
         });
@@ -168,95 +169,95 @@ fn config() -> ReplicaConfig {
 }
 
 #[test]
-fn on_a_full_disk_copies_of_what_is_in_the_tier_go_and_nothing_else_does() {
-    let bench = Bench::start();
+fn on_a_full_disk_only_local_copies_of_tiered_segments_are_deleted() {
+    let fixture = Fixture::start();
     for _ in 0..40 {
-        bench.append().unwrap();
+        fixture.append().unwrap();
     }
-    bench.storage.met_full();
-    bench.assert_refused();
+    fixture.storage.mark_full();
+    fixture.assert_rejected();
     // Wait for several ticks.
     std::thread::sleep(Duration::from_millis(500));
-    let start = bench.view().local_start();
+    let start = fixture.view().local_start();
     assert_eq!(start, Offset::ZERO, "nothing is in the tier");
-    let before = bench.size_bytes();
+    let before = fixture.size_bytes();
 
-    bench.tiered(20);
-    bench.until(|view| view.local_start() > Offset::new(10));
-    let local = bench.view().local_start();
+    fixture.tiered(20);
+    fixture.until(|view| view.local_start() > Offset::new(10));
+    let local = fixture.view().local_start();
     assert!(local <= Offset::new(20), "{local} is not in the tier");
-    assert_eq!(bench.view().log_start(), Offset::ZERO);
-    bench.until(|_| bench.size_bytes() < before);
-    let (view, mut at) = (bench.view(), local);
+    assert_eq!(fixture.view().log_start(), Offset::ZERO);
+    fixture.until(|_| fixture.size_bytes() < before);
+    let (view, mut at) = (fixture.view(), local);
     while at < Offset::new(40) {
         at = view.read(at, Offset::new(40), 1 << 20).unwrap().next_offset;
     }
-    bench.assert_refused();
+    fixture.assert_rejected();
 
     // The next disk check finds free space.
-    bench.storage.check_space().unwrap();
-    bench.append().unwrap();
+    fixture.storage.check_space().unwrap();
+    fixture.append().unwrap();
     // With free space again, local retention applies, which is unbounded here.
-    bench.tiered(40);
+    fixture.tiered(40);
     std::thread::sleep(Duration::from_millis(500));
-    assert_eq!(bench.view().local_start(), local);
+    assert_eq!(fixture.view().local_start(), local);
 }
 
 #[test]
-fn what_a_full_disk_has_no_room_for_waits_for_it_and_fails_nothing() {
+fn writes_that_hit_a_full_disk_are_retried_and_do_not_fail_the_storage() {
     let disk = SimDisk::new(1);
-    let bench = Bench::start_on(|_| Arc::new(disk.clone()));
+    let fixture = Fixture::start_on(|_| Arc::new(disk.clone()));
     let full = |op, path| disk.inject(Fault::once(op).on_path(path).full().times(u64::MAX));
     let mark = full(SimOp::Allocate, "marks");
     let start = full(SimOp::Write, "/start");
-    bench.append().unwrap();
+    fixture.append().unwrap();
     WAIT.until_blocking("a mark is written", || disk.trigger_count(mark) > 1);
-    WAIT.until_blocking("storage is full", || bench.storage.is_full());
-    bench.assert_refused();
+    WAIT.until_blocking("storage is full", || fixture.storage.is_full());
+    fixture.assert_rejected();
     std::thread::scope(|scope| {
         let deleted = scope.spawn(|| {
             let runtime = tokio::runtime::Builder::new_current_thread().build();
-            let deleted = bench.handle.delete_records(None);
+            let deleted = fixture.handle.delete_records(None);
             runtime.unwrap().block_on(deleted)
         });
         WAIT.until_blocking("a start is written", || disk.trigger_count(start) > 2);
-        assert!(!deleted.is_finished() && !bench.storage.has_failed());
+        assert!(!deleted.is_finished() && !fixture.storage.has_failed());
         disk.clear_faults();
         assert_eq!(
             deleted.join().unwrap(),
             Ok(Outcome::StartMoved(Offset::new(1)))
         );
     });
-    bench.storage.check_space().unwrap();
-    bench.append().unwrap();
-    assert!(!bench.storage.has_failed());
+    fixture.storage.check_space().unwrap();
+    fixture.append().unwrap();
+    assert!(!fixture.storage.has_failed());
 }
 
 #[test]
-fn a_partition_is_opened_with_the_reserve_if_there_is_no_other_room() {
+fn a_partition_is_opened_with_the_reserve_on_a_full_disk() {
     let disk = SimDisk::new(1);
     let full = disk.inject(Fault::once(SimOp::CreateDir).on_path("topics").full());
-    let bench = Bench::start_on(|_| Arc::new(disk.clone()));
-    assert!(disk.trigger_count(full) == 1 && bench.storage.is_full());
+    let fixture = Fixture::start_on(|_| Arc::new(disk.clone()));
+    assert!(disk.trigger_count(full) == 1 && fixture.storage.is_full());
 }
 
 #[test]
-fn a_stop_does_not_wait_for_room() {
+fn shutdown_does_not_wait_for_free_space() {
     let disk = SimDisk::new(1);
-    let bench = Bench::start_on(|_| Arc::new(disk.clone()));
-    super::notify_on_failure(&bench.storage, bench.shard.clone());
-    bench.append().unwrap();
+    let fixture = Fixture::start_on(|_| Arc::new(disk.clone()));
+    super::notify_on_failure(&fixture.storage, fixture.shard.clone());
+    fixture.append().unwrap();
     let start = Fault::once(SimOp::Write).on_path("/start").full();
     let start = disk.inject(start.times(u64::MAX));
     std::thread::scope(|scope| {
         scope.spawn(|| {
             let runtime = tokio::runtime::Builder::new_current_thread().build();
-            let deleted = bench.handle.delete_records(None);
+            let deleted = fixture.handle.delete_records(None);
             runtime.unwrap().block_on(deleted).unwrap_err()
         });
         WAIT.until_blocking("a start is written", || disk.trigger_count(start) > 2);
         let (done, mut stopped) = oneshot::channel();
-        bench.shard.send(Message::Stop { done });
+        fixture.shard.send(Message::Stop { done });
         WAIT.until_blocking("it stops", || stopped.try_recv().is_ok());
     });
     assert_eq!(
@@ -267,14 +268,14 @@ fn a_stop_does_not_wait_for_room() {
 }
 
 #[test]
-fn what_readers_at_the_end_share_is_not_shown_once_it_is_deleted() {
-    let bench = Bench::start();
-    bench.append().unwrap();
-    bench.append().unwrap();
+fn the_tail_cache_does_not_serve_deleted_records() {
+    let fixture = Fixture::start();
+    fixture.append().unwrap();
+    fixture.append().unwrap();
     let partition = PartitionRef {
         topic: "default/orders".into(),
         partition: 0,
-        handle: bench.handle.clone(),
+        handle: fixture.handle.clone(),
     };
     let tails = TailCache::default();
     let read = |from| {
@@ -284,61 +285,61 @@ fn what_readers_at_the_end_share_is_not_shown_once_it_is_deleted() {
     let (first, next) = read(0).unwrap();
     assert_eq!(next, 2);
     assert_eq!(read(0), Some((first, 2)), "the same bytes, not read again");
-    bench.append().unwrap();
+    fixture.append().unwrap();
     assert_eq!(read(0).map(|(_, next)| next), Some(3));
     let runtime = tokio::runtime::Builder::new_current_thread().build();
-    let deleted = bench.handle.delete_records(Some(Offset::new(1)));
+    let deleted = fixture.handle.delete_records(Some(Offset::new(1)));
     runtime.unwrap().block_on(deleted).unwrap();
     assert_eq!(read(0), None);
     assert_eq!(read(1).map(|(_, next)| next), Some(3));
 }
 
-fn gated() -> (Bench, Arc<Gate>) {
+fn gated() -> (Fixture, Arc<Gate>) {
     let gate = Arc::new(Gate::default());
-    let bench = Bench::start_on(|disk| {
+    let fixture = Fixture::start_on(|disk| {
         let gate = gate.clone();
-        Arc::new(Gated { disk, gate })
+        Arc::new(GatedDisk { disk, gate })
     });
-    (bench, gate)
+    (fixture, gate)
 }
 
 #[test]
-fn a_partition_counts_as_closed_when_no_sync_is_about_its_files_any_more() {
-    let (bench, gate) = gated();
+fn closing_a_partition_waits_for_syncs_of_its_files() {
+    let (fixture, gate) = gated();
     // The first record needs directory syncs, for the epochs file that precedes it.
     let closed = gate.open.write().unwrap();
     gate.reached.store(false, Ordering::SeqCst);
     std::thread::scope(|scope| {
         // The outcome of the append does not matter.
-        scope.spawn(|| drop(bench.append()));
+        scope.spawn(|| drop(fixture.append()));
         WAIT.until_blocking("a directory is synced", || {
             gate.reached.load(Ordering::SeqCst)
         });
-        let (done, mut told) = oneshot::channel();
-        let key = bench.handle.key;
-        bench.shard.send(Message::Close { key, done });
+        let (done, mut close_done) = oneshot::channel();
+        let key = fixture.handle.key;
+        fixture.shard.send(Message::Close { key, done });
         std::thread::sleep(Duration::from_millis(200));
         assert!(
-            told.try_recv().is_err(),
+            close_done.try_recv().is_err(),
             "a sync of its directories is in flight"
         );
         drop(closed);
-        told.blocking_recv().unwrap();
+        close_done.blocking_recv().unwrap();
     });
-    assert!(!bench.storage.has_failed());
+    assert!(!fixture.storage.has_failed());
 }
 
 #[test]
-fn a_shard_stops_once_its_storage_has_failed_whatever_it_was_about_to_write() {
-    let (bench, gate) = gated();
-    super::notify_on_failure(&bench.storage, bench.shard.clone());
-    bench.append().unwrap();
-    bench.append().unwrap();
+fn a_shard_with_pending_writes_stops_after_a_storage_failure() {
+    let (fixture, gate) = gated();
+    super::notify_on_failure(&fixture.storage, fixture.shard.clone());
+    fixture.append().unwrap();
+    fixture.append().unwrap();
     let closed = gate.open.write().unwrap();
     gate.reached.store(false, Ordering::SeqCst);
     let delete = |before| {
         let runtime = tokio::runtime::Builder::new_current_thread().build();
-        let deleted = bench.handle.delete_records(Some(Offset::new(before)));
+        let deleted = fixture.handle.delete_records(Some(Offset::new(before)));
         runtime.unwrap().block_on(deleted).unwrap_err()
     };
     std::thread::scope(|scope| {
@@ -349,11 +350,11 @@ fn a_shard_stops_once_its_storage_has_failed_whatever_it_was_about_to_write() {
         });
         scope.spawn(|| delete(2));
         std::thread::sleep(Duration::from_millis(200));
-        scope.spawn(|| bench.storage.fail_with("planned"));
-        WAIT.until_blocking("it has failed", || bench.storage.has_failed());
+        scope.spawn(|| fixture.storage.fail_with("planned"));
+        WAIT.until_blocking("it has failed", || fixture.storage.has_failed());
         drop(closed);
         let (done, mut stopped) = oneshot::channel();
-        bench.shard.send(Message::Stop { done });
+        fixture.shard.send(Message::Stop { done });
         WAIT.until_blocking("it stops", || stopped.try_recv().is_ok());
     });
 }

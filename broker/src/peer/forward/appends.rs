@@ -14,21 +14,21 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
 use super::Forwarding;
-use super::wire::{self, APPEND, Encoding, Terms};
-use crate::limits::FORWARD_ANSWER_BYTES_MAX;
+use super::wire::{self, APPEND, AppendOptions, Encoding};
+use crate::limits::FORWARD_RESPONSE_BYTES_MAX;
 use crate::partition::reply::ReplyTo;
 use crate::peer::Traffic;
 
 /// What is handed on to one broker. Bounded by the memory that the batches hold.
-pub(super) enum Handed {
-    Batch(Box<HandedBatch>),
+pub(super) enum Outbound {
+    Batch(Box<OutboundBatch>),
     /// A client's stream has ended.
-    EndedStream(OrderStream),
+    StreamEnded(OrderStream),
 }
 
-pub(super) struct HandedBatch {
+pub(super) struct OutboundBatch {
     key: PartitionKey,
-    terms: Terms,
+    terms: AppendOptions,
     encoding: Encoding,
     batch: Batch,
     reply: ReplyTo,
@@ -44,14 +44,14 @@ impl Forwarding {
         append: Append,
         reply: ReplyTo,
     ) {
-        let terms = Terms {
+        let terms = AppendOptions {
             acks: append.acks,
             expected_offset: append.expected_offset,
             order: append.order,
             duplicate_if: append.duplicate_match,
             pipeline: append.pipeline,
         };
-        let handed = Handed::Batch(Box::new(HandedBatch {
+        let outbound = Outbound::Batch(Box::new(OutboundBatch {
             key,
             terms,
             encoding: self.encoding(),
@@ -60,18 +60,18 @@ impl Forwarding {
         }));
         let mut appends = self.appends.lock();
         let queue = appends.entry(leader).or_insert_with(|| {
-            let (queue, handed) = mpsc::unbounded_channel();
+            let (queue, outbound) = mpsc::unbounded_channel();
             // Ends with what keeps the queue.
-            tokio::spawn(run(Arc::downgrade(self), leader, handed));
+            tokio::spawn(run(Arc::downgrade(self), leader, outbound));
             queue
         });
-        drop(queue.send(handed));
+        drop(queue.send(outbound));
     }
 
     /// A client's stream has ended; other brokers forget its order.
     pub fn end_stream(&self, stream: OrderStream) {
         for queue in self.appends.lock().values() {
-            drop(queue.send(Handed::EndedStream(stream)));
+            drop(queue.send(Outbound::StreamEnded(stream)));
         }
     }
 }
@@ -80,20 +80,22 @@ impl Forwarding {
 async fn run(
     forwarding: std::sync::Weak<Forwarding>,
     leader: BrokerId,
-    mut handed: mpsc::UnboundedReceiver<Handed>,
+    mut outbound: mpsc::UnboundedReceiver<Outbound>,
 ) {
-    while let Some(first) = handed.recv().await {
+    while let Some(first) = outbound.recv().await {
         let Some(forwarding) = forwarding.upgrade() else {
             return;
         };
         let opened = open(&forwarding, leader).await;
         drop(forwarding);
         let ended = match opened {
-            Ok((requests, answers)) => send(leader, first, &mut handed, requests, answers).await,
+            Ok((requests, responses)) => {
+                send(leader, first, &mut outbound, requests, responses).await
+            }
             Err(error) => {
-                refuse(first);
-                while let Ok(waiting) = handed.try_recv() {
-                    refuse(waiting);
+                fail_unsent(first);
+                while let Ok(waiting) = outbound.try_recv() {
+                    fail_unsent(waiting);
                 }
                 error
             }
@@ -103,9 +105,9 @@ async fn run(
 }
 
 /// It was never sent: whoever looks for the leader again may try again.
-fn refuse(handed: Handed) {
-    if let Handed::Batch(handed) = handed {
-        handed.reply.send(Err(Rejection::NotLeader));
+fn fail_unsent(outbound: Outbound) {
+    if let Outbound::Batch(outbound) = outbound {
+        outbound.reply.send(Err(Rejection::NotLeader));
     }
 }
 
@@ -118,35 +120,35 @@ async fn open(
     let channel = forwarding.channel_for(leader, Traffic::Appends)?;
     let (requests, body) = mpsc::channel(1);
     let body = ReceiverStream::new(body);
-    let answers = call(channel, APPEND, body, FORWARD_ANSWER_BYTES_MAX);
-    Ok((requests, answers.await?))
+    let responses = call(channel, APPEND, body, FORWARD_RESPONSE_BYTES_MAX);
+    Ok((requests, responses.await?))
 }
 
 /// Sends, and takes outcomes, until the stream ends. Who waits for an outcome then is told that nobody knows it.
 async fn send(
     leader: BrokerId,
-    first: Handed,
-    handed: &mut mpsc::UnboundedReceiver<Handed>,
+    first: Outbound,
+    outbound: &mut mpsc::UnboundedReceiver<Outbound>,
     requests: Requests,
-    mut answers: Receiving<v1::AppendResponse>,
+    mut responses: Receiving<v1::AppendResponse>,
 ) -> Status {
     let mut waiting: HashMap<u64, ReplyTo> = HashMap::new();
     let mut next = Some(first);
     let mut number = 0;
     loop {
         tokio::select! {
-            place = requests.reserve(), if next.is_some() => {
-                let (Ok(place), Some(handed)) = (place, next.take()) else {
+            permit = requests.reserve(), if next.is_some() => {
+                let (Ok(permit), Some(outbound)) = (permit, next.take()) else {
                     return Status::unavailable("the connection is closed");
                 };
                 number += 1;
-                place.send(match handed {
-                    Handed::EndedStream(stream) => v1::AppendRequest {
+                permit.send(match outbound {
+                    Outbound::StreamEnded(stream) => v1::AppendRequest {
                         ended_stream: Some(stream.0),
                         ..v1::AppendRequest::default()
                     },
-                    Handed::Batch(handed) => {
-                        let HandedBatch { key, terms, encoding, batch, reply } = *handed;
+                    Outbound::Batch(outbound) => {
+                        let OutboundBatch { key, terms, encoding, batch, reply } = *outbound;
                         let (options, terms) = encoding.encode(terms);
                         waiting.insert(number, reply);
                         v1::AppendRequest {
@@ -161,15 +163,15 @@ async fn send(
                     }
                 });
             }
-            handed = handed.recv(), if next.is_none() => match handed {
+            outbound = outbound.recv(), if next.is_none() => match outbound {
                 None => return Status::unavailable("this broker stops"),
-                handed => next = handed,
+                outbound => next = outbound,
             },
-            answer = answers.message() => match answer {
+            response = responses.message() => match response {
                 Err(error) => return error,
                 Ok(None) => return Status::unavailable("it has ended the stream"),
-                Ok(Some(answer)) => {
-                    for v1::AppendOutcome { number, outcome, result } in answer.outcomes {
+                Ok(Some(response)) => {
+                    for v1::AppendOutcome { number, outcome, result } in response.outcomes {
                         if let Some(reply) = waiting.remove(&number) {
                             reply.send(match wire::decode(result, &outcome) {
                                 Ok((result, _)) => result,

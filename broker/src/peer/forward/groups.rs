@@ -11,13 +11,13 @@ use tonic::Code;
 
 use super::Forwarding;
 use super::wire;
-use crate::limits::FORWARD_ANSWER_BYTES_MAX;
+use crate::limits::FORWARD_RESPONSE_BYTES_MAX;
 
 /// What can be asked of a coordinator.
 #[derive(Clone, Debug)]
-pub enum GroupQuestion {
+pub enum CoordinatorRequest {
     /// Something of one group.
-    Of(GroupKey, Request),
+    Group(GroupKey, Request),
     /// Groups by key, see [`Input::List`].
     List {
         /// Only groups of this namespace.
@@ -29,16 +29,16 @@ pub enum GroupQuestion {
     },
 }
 
-impl GroupQuestion {
+impl CoordinatorRequest {
     /// In the coordinator's terms.
     pub fn input(self, ticket: Ticket) -> Input {
         match self {
-            GroupQuestion::Of(group, request) => Input::Request {
+            CoordinatorRequest::Group(group, request) => Input::Request {
                 ticket,
                 group,
                 request,
             },
-            GroupQuestion::List {
+            CoordinatorRequest::List {
                 namespace,
                 after,
                 max,
@@ -55,24 +55,24 @@ impl GroupQuestion {
 impl Forwarding {
     /// Asks the coordinator of a partition of the groups topic, which may take as long as a group waits for its members. To
     /// give up, drop the future.
-    pub async fn ask_coordinator(
+    pub async fn call_coordinator(
         &self,
         broker: BrokerId,
         partition: PartitionIdx,
-        question: GroupQuestion,
+        query: CoordinatorRequest,
     ) -> Result<Response, Rejection> {
-        let (request, question) = self.encoding().encode(question);
-        let asked = v1::AskCoordinatorRequest {
+        let (request, query) = self.encoding().encode(query);
+        let message = v1::AskCoordinatorRequest {
             partition: partition.0 as i32,
-            question,
+            question: query,
             request,
         };
         let Ok(channel) = self.channel(broker) else {
             return Err(Rejection::NotCoordinator);
         };
-        let mut service =
-            ForwardServiceClient::new(channel).max_decoding_message_size(FORWARD_ANSWER_BYTES_MAX);
-        match service.ask_coordinator(asked).await {
+        let mut service = ForwardServiceClient::new(channel)
+            .max_decoding_message_size(FORWARD_RESPONSE_BYTES_MAX);
+        match service.ask_coordinator(message).await {
             Ok(response) => {
                 let response = response.into_inner();
                 match wire::decode(response.result, &response.answer) {
@@ -103,4 +103,4 @@ fn is_codec_failure(code: Code) -> bool {
 }
 
 /// How often a member whose coordinator is elsewhere looks for a new assignment: nobody lets it know.
-pub const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+pub const ASSIGNMENT_POLL_INTERVAL: Duration = Duration::from_secs(1);

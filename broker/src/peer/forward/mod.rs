@@ -18,24 +18,24 @@ use parking_lot::Mutex;
 use tokio::sync::mpsc;
 use tonic::Status;
 
-use self::appends::Handed;
-pub use self::groups::{GroupQuestion, LOOK_INTERVAL};
+use self::appends::Outbound;
+pub use self::groups::{ASSIGNMENT_POLL_INTERVAL, CoordinatorRequest};
 pub(crate) use self::service::{ForwardHandler, ForwardServer};
+pub(crate) use self::wire::AppendOptions;
 use self::wire::Encoding;
-pub(crate) use self::wire::Terms;
-use crate::peer::{Images, PeerChannel, Peers, Traffic};
+use crate::peer::{ImageSource, PeerChannel, Peers, Traffic};
 
 /// The way of requests to other brokers.
 pub struct Forwarding {
     peers: Arc<Peers>,
-    image: Images,
+    image: ImageSource,
     /// One for each broker that was ever needed.
-    appends: Mutex<HashMap<BrokerId, mpsc::UnboundedSender<Handed>>>,
+    appends: Mutex<HashMap<BrokerId, mpsc::UnboundedSender<Outbound>>>,
 }
 
 impl Forwarding {
     /// Nothing is on its way yet.
-    pub fn new(peers: Arc<Peers>, image: Images) -> Forwarding {
+    pub fn new(peers: Arc<Peers>, image: ImageSource) -> Forwarding {
         Forwarding {
             peers,
             image,

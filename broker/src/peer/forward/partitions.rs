@@ -13,9 +13,9 @@ use tonic::{Request, Status};
 use super::Forwarding;
 use crate::error::BrokerError;
 use crate::limits::FORWARD_TIMEOUT;
-use crate::partition::fetch::{FetchEntry, FetchedPartition, Payload, ReadTerms};
-use crate::partition::read::{Bounds, Position, Resolved};
-use crate::partition::route::Elsewhere;
+use crate::partition::fetch::{FetchEntry, FetchParams, FetchedPartition, Payload};
+use crate::partition::read::{Bounds, Position, ResolvedPosition};
+use crate::partition::route::RemotePartition;
 use crate::rpc::convert;
 
 impl Forwarding {
@@ -24,7 +24,7 @@ impl Forwarding {
         &self,
         leader: BrokerId,
         entries: &[&FetchEntry],
-        terms: &ReadTerms,
+        params: &FetchParams,
     ) -> Vec<FetchedPartition> {
         let wire = |bytes: usize| i32::try_from(bytes).unwrap_or(i32::MAX);
         let partitions = entries.iter().map(|entry| v1::FetchPartition {
@@ -35,21 +35,21 @@ impl Forwarding {
             max_bytes: wire(entry.bytes_max),
             leader_epoch: entry.leader_epoch.map(|epoch| epoch.0 as i32),
         });
-        let encoding = match terms.records {
+        let encoding = match params.records {
             true => v1::Encoding::Records,
             false => v1::Encoding::Batches,
         };
         let request = v1::FetchRequest {
             partitions: partitions.collect(),
-            max_wait_ms: wire(terms.wait.as_millis() as usize),
-            min_bytes: wire(terms.bytes_min),
-            max_bytes: wire(terms.bytes_max.max(1)),
+            max_wait_ms: wire(params.wait.as_millis() as usize),
+            min_bytes: wire(params.bytes_min),
+            max_bytes: wire(params.bytes_max.max(1)),
             encoding: encoding.into(),
         };
         let fetched = async {
             let service = ConsumerServiceClient::new(self.channel(leader)?);
             let mut service = service.max_decoding_message_size(usize::MAX);
-            let fetched = service.fetch(within(terms.wait, request)).await?;
+            let fetched = service.fetch(with_timeout(params.wait, request)).await?;
             Ok::<_, Status>(fetched.into_inner().partitions)
         };
         let fetched = fetched.await.unwrap_or_else(|status| {
@@ -57,22 +57,22 @@ impl Forwarding {
             Vec::new()
         });
         let mut fetched = fetched.into_iter();
-        let answers = entries.iter().map(|entry| match fetched.next() {
+        let responses = entries.iter().map(|entry| match fetched.next() {
             Some(data) => fetched_partition(data, entry),
-            None => FetchedPartition::failed(unreached(
+            None => FetchedPartition::failed(leader_unreachable(
                 entry.partition.topic(),
                 entry.partition.key().index,
             )),
         });
-        answers.collect()
+        responses.collect()
     }
 
     /// Resolves a position on the partition's leader.
     pub(crate) async fn resolve(
         &self,
-        partition: &Elsewhere,
+        partition: &RemotePartition,
         position: Position,
-    ) -> Result<Resolved, BrokerError> {
+    ) -> Result<ResolvedPosition, BrokerError> {
         let request = v1::ListOffsetsRequest {
             topic: partition.topic.to_string(),
             partitions: vec![v1::ListOffsetsPartition {
@@ -80,25 +80,26 @@ impl Forwarding {
                 position: Some(convert::position_to_wire(position)),
             }],
         };
-        let found = self.topics(partition.leader, |mut service| async move {
-            let found = service
-                .list_offsets(within(Duration::ZERO, request))
+        let response = self.call_topic_service(partition.leader, |mut service| async move {
+            let response = service
+                .list_offsets(with_timeout(Duration::ZERO, request))
                 .await?;
-            Ok(found.into_inner().offsets.pop())
+            Ok(response.into_inner().offsets.pop())
         });
-        let found = found.await.flatten();
-        let found = found.ok_or_else(|| unreached(&partition.topic, partition.key.index))?;
-        if let Some(error) = found.error {
-            return Err(told(error, position));
+        let response = response.await.flatten();
+        let response =
+            response.ok_or_else(|| leader_unreachable(&partition.topic, partition.key.index))?;
+        if let Some(error) = response.error {
+            return Err(remote_error(error, position));
         }
         let offset = |offset| Offset::from_i64(offset).unwrap_or_default();
-        Ok(Resolved {
-            offset: offset(found.offset),
-            timestamp_ms: found.timestamp_ms,
+        Ok(ResolvedPosition {
+            offset: offset(response.offset),
+            timestamp_ms: response.timestamp_ms,
             bounds: Bounds {
-                log_start: offset(found.log_start_offset),
-                high_watermark: offset(found.high_watermark),
-                leader_epoch: LeaderEpoch(found.leader_epoch as u32),
+                log_start: offset(response.log_start_offset),
+                high_watermark: offset(response.high_watermark),
+                leader_epoch: LeaderEpoch(response.leader_epoch as u32),
             },
         })
     }
@@ -107,7 +108,7 @@ impl Forwarding {
     /// `None`.
     pub(crate) async fn delete_records(
         &self,
-        partition: &Elsewhere,
+        partition: &RemotePartition,
         before: Option<Offset>,
     ) -> Result<Offset, BrokerError> {
         let request = v1::DeleteRecordsRequest {
@@ -117,16 +118,17 @@ impl Forwarding {
                 before_offset: before.map_or(-1, Offset::to_i64),
             }],
         };
-        let deleted = self.topics(partition.leader, |mut service| async move {
+        let deleted = self.call_topic_service(partition.leader, |mut service| async move {
             let deleted = service
-                .delete_records(within(Duration::ZERO, request))
+                .delete_records(with_timeout(Duration::ZERO, request))
                 .await?;
             Ok(deleted.into_inner().partitions.pop())
         });
         let deleted = deleted.await.flatten();
-        let deleted = deleted.ok_or_else(|| unreached(&partition.topic, partition.key.index))?;
+        let deleted =
+            deleted.ok_or_else(|| leader_unreachable(&partition.topic, partition.key.index))?;
         match deleted.error {
-            Some(error) => Err(told(error, Position::Earliest)),
+            Some(error) => Err(remote_error(error, Position::Earliest)),
             None => Ok(Offset::from_i64(deleted.log_start_offset).unwrap_or_default()),
         }
     }
@@ -139,8 +141,8 @@ impl Forwarding {
         topic: &str,
     ) -> Vec<v1::Partition> {
         let topic = topic.to_owned();
-        let listed = self.topics(leader, |mut service| async move {
-            let request = within(Duration::ZERO, v1::ListPartitionsRequest { topic });
+        let listed = self.call_topic_service(leader, |mut service| async move {
+            let request = with_timeout(Duration::ZERO, v1::ListPartitionsRequest { topic });
             Ok(service.list_partitions(request).await?.into_inner())
         });
         let mut partitions = listed.await.unwrap_or_default().partitions;
@@ -148,28 +150,28 @@ impl Forwarding {
         partitions
     }
 
-    async fn topics<T, F: Future<Output = Result<T, Status>>>(
+    async fn call_topic_service<T, F: Future<Output = Result<T, Status>>>(
         &self,
         leader: BrokerId,
-        ask: impl FnOnce(TopicServiceClient<crate::peer::PeerChannel>) -> F,
+        call: impl FnOnce(TopicServiceClient<crate::peer::PeerChannel>) -> F,
     ) -> Option<T> {
-        let asked = async { ask(TopicServiceClient::new(self.channel(leader)?)).await };
-        let answer = asked.await;
-        answer
+        let requested = async { call(TopicServiceClient::new(self.channel(leader)?)).await };
+        let response = requested.await;
+        response
             .inspect_err(|status| tracing::info!(%leader, %status, "cannot reach a broker"))
             .ok()
     }
 }
 
 /// Builds a request whose timeout exceeds `wait` by the forwarding timeout.
-fn within<T>(wait: Duration, message: T) -> Request<T> {
+fn with_timeout<T>(wait: Duration, message: T) -> Request<T> {
     let mut request = Request::new(message);
     request.set_timeout(wait + FORWARD_TIMEOUT);
     request
 }
 
 /// The error for a leader that is stepping down or is unreachable from this broker.
-fn unreached(topic: &str, partition: u32) -> BrokerError {
+fn leader_unreachable(topic: &str, partition: u32) -> BrokerError {
     BrokerError::PartitionOffline {
         topic: topic.to_owned(),
         partition,
@@ -180,11 +182,11 @@ fn fetched_partition(data: v1::PartitionData, entry: &FetchEntry) -> FetchedPart
     let offset = |offset| Offset::from_i64(offset).unwrap_or_default();
     let next_offset = match (&data.error, entry.position) {
         // Older leaders report the end of the records that the error replaced.
-        (Some(_), Position::Offset(asked)) => data.next_offset.min(asked),
+        (Some(_), Position::Offset(requested)) => data.next_offset.min(requested),
         _ => data.next_offset,
     };
     let result = match (data.error, data.records.is_empty()) {
-        (Some(error), _) => Err(told(error, entry.position)),
+        (Some(error), _) => Err(remote_error(error, entry.position)),
         (None, true) => Ok(Payload::Batches(data.batches)),
         (None, false) => Ok(Payload::Records(
             data.records
@@ -206,32 +208,32 @@ fn fetched_partition(data: v1::PartitionData, entry: &FetchEntry) -> FetchedPart
 
 /// Converts another broker's error. An out-of-range offset gets its own variant, because callers
 /// act on it.
-fn told(error: v1::Error, asked: Position) -> BrokerError {
-    let fact = |name: &str| error.metadata.get(name);
-    let offset = |name: &str| Offset::from_i64(fact(name)?.parse().ok()?);
+fn remote_error(error: v1::Error, requested: Position) -> BrokerError {
+    let detail = |name: &str| error.metadata.get(name);
+    let offset = |name: &str| Offset::from_i64(detail(name)?.parse().ok()?);
     let reason = Reason::of_name(&error.reason).unwrap_or(Reason::ReadFailed);
-    if let (Reason::OffsetOutOfRange, Some(start), Some(end), Position::Offset(asked)) = (
+    if let (Reason::OffsetOutOfRange, Some(start), Some(end), Position::Offset(requested)) = (
         reason,
         offset("log_start_offset"),
         offset("high_watermark"),
-        asked,
+        requested,
     ) {
         return BrokerError::OffsetOutOfRange {
-            topic: fact("topic").cloned().unwrap_or_default(),
-            partition: fact("partition")
+            topic: detail("topic").cloned().unwrap_or_default(),
+            partition: detail("partition")
                 .and_then(|number| number.parse().ok())
                 .unwrap_or_default(),
-            asked,
+            requested,
             start,
             end,
         };
     }
-    BrokerError::Told {
+    BrokerError::Remote {
         lost: offset("from_offset")
             .zip(offset("to_offset"))
             .map(|(start, end)| start..end),
         reason,
         message: error.message,
-        facts: error.metadata,
+        details: error.metadata,
     }
 }

@@ -18,15 +18,15 @@ use tonic::body::Body;
 use tonic::{Response, Status};
 use uuid::Uuid;
 
-use super::GroupQuestion;
-use super::wire::{self, APPEND, Encoding, Terms};
+use super::CoordinatorRequest;
+use super::wire::{self, APPEND, AppendOptions, Encoding};
 use crate::limits::{
     FORWARD_GROUP_REQUEST_BYTES_MAX, MESSAGE_BYTES_MAX, REQUEST_BYTES_MAX,
     STREAM_ACKS_PER_MESSAGE_MAX,
 };
 use crate::partition::read::PartitionRef;
 use crate::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
-use crate::rpc::{Calls, answer, refused};
+use crate::rpc::{RawService, into_http_response, rejected};
 
 const ASK_COORDINATOR: &str = "/headwater.internal.v1.ForwardService/AskCoordinator";
 
@@ -43,7 +43,7 @@ pub(crate) trait ForwardHandler: Send + Sync {
         &self,
         partition: PartitionRef,
         batch: Batch,
-        terms: Terms,
+        params: AppendOptions,
         route: ReplyRoute,
         memory: OwnedSemaphorePermit,
     );
@@ -57,7 +57,7 @@ pub(crate) trait ForwardHandler: Send + Sync {
     async fn call_coordinator(
         &self,
         partition: PartitionIdx,
-        request: GroupQuestion,
+        request: CoordinatorRequest,
     ) -> Result<group::Response, group::Rejection>;
 }
 
@@ -66,18 +66,20 @@ pub(crate) trait ForwardHandler: Send + Sync {
 pub(crate) struct ForwardServer {
     pub(crate) broker: Arc<dyn ForwardHandler>,
     /// Becomes `true` when this broker stops serving clients, which ends the streams.
-    pub(crate) unserved: watch::Receiver<bool>,
+    pub(crate) stop_serving: watch::Receiver<bool>,
 }
 
-impl Calls for ForwardServer {
+impl RawService for ForwardServer {
     const NAME: &'static str = "headwater.internal.v1.ForwardService";
 
-    async fn answer(self, request: http::Request<Body>) -> http::Response<Body> {
+    async fn handle(self, request: http::Request<Body>) -> http::Response<Body> {
         match request.uri().path() {
-            APPEND => answer(Ok(Response::new(self.append(request.into_body())))),
+            APPEND => into_http_response(Ok(Response::new(self.append(request.into_body())))),
             ASK_COORDINATOR => {
-                let asked = self.ask_coordinator(request.into_body()).await;
-                answer(asked.map(|said| Response::new(streams::iter([Ok(said)]))))
+                let message = self.serve_coordinator_request(request.into_body()).await;
+                into_http_response(
+                    message.map(|response| Response::new(streams::iter([Ok(response)]))),
+                )
             }
             _ => Status::unimplemented("unknown method").into_http(),
         }
@@ -102,13 +104,13 @@ impl ForwardServer {
         });
         let outcomes = (outcomes, AbortOnDropHandle::new(reading));
         Box::pin(streams::unfold(outcomes, |(mut outcomes, reading)| async {
-            let mut some = Vec::new();
-            let count = outcomes.recv_many(&mut some, STREAM_ACKS_PER_MESSAGE_MAX);
+            let mut replies = Vec::new();
+            let count = outcomes.recv_many(&mut replies, STREAM_ACKS_PER_MESSAGE_MAX);
             if count.await == 0 {
                 return None;
             }
             let response = v1::AppendResponse {
-                outcomes: some.into_iter().map(encode_reply).collect(),
+                outcomes: replies.into_iter().map(encode_reply).collect(),
             };
             Some((Ok(response), (outcomes, reading)))
         }))
@@ -120,11 +122,11 @@ impl ForwardServer {
         streams: &mut Streams,
         replies: mpsc::UnboundedSender<StreamReply>,
     ) -> Result<(), Status> {
-        let mut unserved = self.unserved.clone();
+        let mut stop_serving = self.stop_serving.clone();
         loop {
             let request = tokio::select! {
                 request = requests.message() => request?,
-                _ = unserved.wait_for(|unserved| *unserved) => None,
+                _ = stop_serving.wait_for(|stop_serving| *stop_serving) => None,
             };
             let Some(request) = request else {
                 return Ok(());
@@ -135,61 +137,69 @@ impl ForwardServer {
                 }
                 continue;
             }
-            let (key, terms, encoding) = read_terms(&request)?;
+            let (key, params, encoding) = decode_options(&request)?;
             let slot = reply_slot(request.number, encoding);
             // Forwarded batches have their own budget, which local clients cannot exhaust, so two
             // brokers never wait for each other.
             let memory = self.broker.reserve(request.batch.len()).await;
             let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize);
-            let batch = batch.map_err(|error| refused(Reason::InvalidBatch, error.to_string()))?;
+            let batch = batch.map_err(|error| rejected(Reason::InvalidBatch, error.to_string()))?;
             let Some(partition) = self.broker.partition_by_key(key) else {
                 let result = Err(Rejection::NotLeader);
                 drop(replies.send(StreamReply { slot, result }));
                 continue;
             };
-            let terms = Terms {
-                order: terms.order.map(|order| Order {
-                    stream: streams.named(&*self.broker, order.stream, key),
+            let params = AppendOptions {
+                order: params.order.map(|order| Order {
+                    stream: streams.local_stream(&*self.broker, order.stream, key),
                     ..order
                 }),
-                ..terms
+                ..params
             };
             let route = ReplyRoute::Stream(replies.clone(), slot);
-            self.broker.append(partition, batch, terms, route, memory);
+            self.broker.append(partition, batch, params, route, memory);
         }
     }
 
-    async fn ask_coordinator(&self, body: Body) -> Result<v1::AskCoordinatorResponse, Status> {
+    async fn serve_coordinator_request(
+        &self,
+        body: Body,
+    ) -> Result<v1::AskCoordinatorResponse, Status> {
         let mut requests = Receiving::new(body, FORWARD_GROUP_REQUEST_BYTES_MAX);
-        let asked: v1::AskCoordinatorRequest = requests.message().await?.unwrap_or_default();
-        let (question, encoding) =
-            wire::decode(asked.request, &asked.question).map_err(not_said)?;
-        let partition = PartitionIdx(asked.partition as u32);
-        let answer = self.broker.call_coordinator(partition, question).await;
-        let (result, answer) = encoding.encode(answer);
-        Ok(v1::AskCoordinatorResponse { answer, result })
+        let message: v1::AskCoordinatorRequest = requests.message().await?.unwrap_or_default();
+        let (request, encoding) =
+            wire::decode(message.request, &message.question).map_err(malformed)?;
+        let partition = PartitionIdx(message.partition as u32);
+        let response = self.broker.call_coordinator(partition, request).await;
+        let (result, response) = encoding.encode(response);
+        Ok(v1::AskCoordinatorResponse {
+            answer: response,
+            result,
+        })
     }
 }
 
-fn read_terms(request: &v1::AppendRequest) -> Result<(PartitionKey, Terms, Encoding), Status> {
+fn decode_options(
+    request: &v1::AppendRequest,
+) -> Result<(PartitionKey, AppendOptions, Encoding), Status> {
     let key = PartitionKey {
-        topic: Uuid::from_slice(&request.topic_id).map_err(not_said)?,
-        index: u32::try_from(request.partition).map_err(not_said)?,
+        topic: Uuid::from_slice(&request.topic_id).map_err(malformed)?,
+        index: u32::try_from(request.partition).map_err(malformed)?,
     };
-    let (terms, encoding) = wire::decode(request.options, &request.terms).map_err(not_said)?;
-    Ok((key, terms, encoding))
+    let (params, encoding) = wire::decode(request.options, &request.terms).map_err(malformed)?;
+    Ok((key, params, encoding))
 }
 
 /// The slot's lane carries the request's encoding to its reply. A stream outlives a change of the feature level.
 fn reply_slot(number: u64, encoding: Encoding) -> StreamSlot {
     StreamSlot {
-        lane: encoding as usize,
+        queue: encoding as usize,
         index: number,
     }
 }
 
 fn encode_reply(reply: StreamReply) -> v1::AppendOutcome {
-    let encoding = if reply.slot.lane == Encoding::Protobuf as usize {
+    let encoding = if reply.slot.queue == Encoding::Protobuf as usize {
         Encoding::Protobuf
     } else {
         Encoding::LegacyJson
@@ -202,10 +212,10 @@ fn encode_reply(reply: StreamReply) -> v1::AppendOutcome {
     }
 }
 
-fn not_said(error: impl std::fmt::Display) -> Status {
+fn malformed(error: impl std::fmt::Display) -> Status {
     tracing::error!(%error, "cannot decode a forwarded request");
     let message = format!("malformed message from a broker: {error}");
-    refused(Reason::InvalidRequest, message)
+    rejected(Reason::InvalidRequest, message)
 }
 
 /// Maps the stream ids of the other broker's clients to local stream ids and the partitions they
@@ -214,14 +224,14 @@ fn not_said(error: impl std::fmt::Display) -> Status {
 struct Streams(HashMap<OrderStream, (OrderStream, HashSet<PartitionKey>)>);
 
 impl Streams {
-    fn named(
+    fn local_stream(
         &mut self,
         broker: &dyn ForwardHandler,
         stream: OrderStream,
         key: PartitionKey,
     ) -> OrderStream {
-        let known = self.0.entry(stream);
-        let (stream, keys) = known.or_insert_with(|| (broker.open_stream(), HashSet::new()));
+        let entry = self.0.entry(stream);
+        let (stream, keys) = entry.or_insert_with(|| (broker.open_stream(), HashSet::new()));
         keys.insert(key);
         *stream
     }

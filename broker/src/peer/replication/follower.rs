@@ -17,14 +17,14 @@ use tonic::Status;
 use super::service::REPLICATE;
 use super::wire::{self, WireError};
 use crate::limits::{
-    REPLICATION_ANSWER_BYTES_MAX, REPLICATION_ANSWERS_AT_ONCE, REPLICATION_ASK_AGAIN,
-    REPLICATION_FETCHES_PER_MESSAGE, REPLICATION_PAUSE_MAX, REPLICATION_PAUSE_MIN,
+    REPLICATION_BACKOFF_MAX, REPLICATION_BACKOFF_MIN, REPLICATION_FETCHES_PER_MESSAGE,
+    REPLICATION_REFETCH_DELAY, REPLICATION_RESPONSE_BYTES_MAX, REPLICATION_RESPONSES_IN_FLIGHT,
 };
 use crate::memory::FollowerMemory;
 use crate::partition::message::Message;
 use crate::partition::registry::Registry;
-use crate::peer::{Images, PeerChannel};
-use crate::replication::fetches::{Fetches, Lane};
+use crate::peer::{ImageSource, PeerChannel};
+use crate::replication::fetches::{FetchQueue, Fetches};
 
 /// Returns a connection to another broker's internal listener, or `None` if the image has no
 /// address for it.
@@ -34,9 +34,9 @@ pub type Connect = Arc<dyn Fn(&Image, BrokerId) -> Option<PeerChannel> + Send + 
 #[derive(Clone)]
 pub struct Followers {
     pub cluster: ClusterId,
-    pub own: BrokerId,
+    pub own_id: BrokerId,
     /// Returns the newest metadata.
-    pub image: Images,
+    pub image: ImageSource,
     pub fetches: Arc<Fetches>,
     /// Partitions of this broker.
     pub registry: Arc<Registry>,
@@ -50,12 +50,12 @@ impl Followers {
     pub async fn run(self, stopped: impl Future<Output = ()>) {
         tokio::pin!(stopped);
         let mut added = self.fetches.watch_leaders();
-        let (mut known, mut tasks) = (HashSet::new(), JoinSet::new());
+        let (mut followed, mut tasks) = (HashSet::new(), JoinSet::new());
         loop {
             added.mark_unchanged();
-            for (leader, lane) in self.fetches.leaders() {
-                if known.insert(leader) {
-                    tasks.spawn(self.clone().follow(leader, lane));
+            for (leader, queue) in self.fetches.leaders() {
+                if followed.insert(leader) {
+                    tasks.spawn(self.clone().follow(leader, queue));
                 }
             }
             tokio::select! {
@@ -66,18 +66,18 @@ impl Followers {
     }
 
     /// Keeps a stream open to one broker while it leads a partition that is followed here.
-    async fn follow(self, leader: BrokerId, lane: Arc<Lane>) {
-        let mut pause = REPLICATION_PAUSE_MIN;
+    async fn follow(self, leader: BrokerId, queue: Arc<FetchQueue>) {
+        let mut backoff = REPLICATION_BACKOFF_MIN;
         loop {
-            lane.is_wanted().await;
-            let mut has_come = false;
-            let Err(error) = self.stream(leader, &lane, &mut has_come).await;
-            if has_come {
-                pause = REPLICATION_PAUSE_MIN;
+            queue.wait_until_needed().await;
+            let mut was_connected = false;
+            let Err(error) = self.stream(leader, &queue, &mut was_connected).await;
+            if was_connected {
+                backoff = REPLICATION_BACKOFF_MIN;
             }
             tracing::info!(%leader, %error, "cannot replicate from this leader");
-            tokio::time::sleep(pause).await;
-            pause = REPLICATION_PAUSE_MAX.min(2 * pause);
+            tokio::time::sleep(backoff).await;
+            backoff = REPLICATION_BACKOFF_MAX.min(2 * backoff);
         }
     }
 
@@ -85,19 +85,20 @@ impl Followers {
     async fn stream(
         &self,
         leader: BrokerId,
-        lane: &Lane,
-        has_come: &mut bool,
+        queue: &FetchQueue,
+        was_connected: &mut bool,
     ) -> Result<std::convert::Infallible, Status> {
         let image = (self.image)();
         let channel = (self.connect)(&image, leader);
         let channel = channel.ok_or_else(|| Status::unavailable("its address is not known"))?;
-        let own = image.broker(self.own);
-        let own = own.ok_or_else(|| Status::unavailable("this broker is not registered"))?;
+        let registration = image.broker(self.own_id);
+        let registration =
+            registration.ok_or_else(|| Status::unavailable("this broker is not registered"))?;
         let (requests, body) = mpsc::channel(1);
         let follower = v1::ReplicateFollower {
             cluster_id: self.cluster.to_string(),
-            broker_id: own.id.0 as i32,
-            broker_epoch: own.epoch.0 as i64,
+            broker_id: registration.id.0 as i32,
+            broker_epoch: registration.epoch.0 as i64,
         };
         let first = v1::ReplicateRequest {
             follower: Some(follower),
@@ -106,47 +107,47 @@ impl Followers {
         };
         drop(requests.try_send(first));
         let body = ReceiverStream::new(body);
-        let answers = call(channel, REPLICATE, body, REPLICATION_ANSWER_BYTES_MAX).await?;
-        *has_come = true;
-        lane.begin();
+        let responses = call(channel, REPLICATE, body, REPLICATION_RESPONSE_BYTES_MAX).await?;
+        *was_connected = true;
+        queue.reset();
         tokio::select! {
-            ended = say(lane, requests) => ended,
-            ended = self.take(lane, answers) => ended,
-            ended = ask_again(lane) => ended,
+            ended = send_fetches(queue, requests) => ended,
+            ended = self.receive_responses(queue, responses) => ended,
+            ended = refetch_periodically(queue) => ended,
         }
     }
 
     /// Passes responses to the replicas. Stops reading while too many are unprocessed.
-    async fn take(
+    async fn receive_responses(
         &self,
-        lane: &Lane,
-        mut answers: Receiving<v1::ReplicateResponse>,
+        queue: &FetchQueue,
+        mut responses: Receiving<v1::ReplicateResponse>,
     ) -> Result<std::convert::Infallible, Status> {
-        let room = Arc::new(Semaphore::new(REPLICATION_ANSWERS_AT_ONCE));
-        while let Some(bytes) = answers.peek_length().await? {
-            let slot = room.clone().acquire_owned().await;
-            let (response, reservation) = self.memory.receive(bytes, answers.message()).await;
+        let permits = Arc::new(Semaphore::new(REPLICATION_RESPONSES_IN_FLIGHT));
+        while let Some(bytes) = responses.peek_length().await? {
+            let slot = permits.clone().acquire_owned().await;
+            let (response, reservation) = self.memory.receive(bytes, responses.message()).await;
             let Some(response) = response? else { break };
             let memory = Arc::new([slot.expect("the semaphore is never closed"), reservation]);
-            for answer in response.answers {
-                let answered = match wire::answered(answer) {
-                    Ok(answered) => answered,
+            for response in response.answers {
+                let decoded = match wire::decode_response(response) {
+                    Ok(decoded) => decoded,
                     // The other partitions are unaffected, and this one fetches again after a
                     // delay.
                     Err(error @ WireError::Records { key, .. }) => {
                         tracing::error!(%error, "records from the leader were corrupted in transit");
-                        lane.answered(key);
+                        queue.mark_responded(key);
                         continue;
                     }
                     Err(error) => return Err(Status::internal(error.to_string())),
                 };
-                let key = answered.key;
-                if answered.is_last && !lane.answered(key) {
+                let key = decoded.key;
+                if decoded.completes_fetch && !queue.mark_responded(key) {
                     continue;
                 }
                 self.registry.shard_of(key).send(Message::Replicate {
                     key,
-                    input: answered.input,
+                    input: decoded.input,
                     memory: memory.clone(),
                 });
             }
@@ -156,27 +157,27 @@ impl Followers {
 }
 
 /// Sends fetch updates to the leader.
-async fn say(
-    lane: &Lane,
+async fn send_fetches(
+    queue: &FetchQueue,
     requests: mpsc::Sender<v1::ReplicateRequest>,
 ) -> Result<std::convert::Infallible, Status> {
     loop {
         // Reserve the slot before building the message, so that changes in the meantime are
         // coalesced.
-        let place = requests.reserve().await;
-        let place = place.map_err(|_| Status::unavailable("the connection is closed"))?;
-        let news = lane.news(REPLICATION_FETCHES_PER_MESSAGE).await;
-        place.send(v1::ReplicateRequest {
+        let permit = requests.reserve().await;
+        let permit = permit.map_err(|_| Status::unavailable("the connection is closed"))?;
+        let updates = queue.updates(REPLICATION_FETCHES_PER_MESSAGE).await;
+        permit.send(v1::ReplicateRequest {
             follower: None,
-            fetches: news.iter().map(wire::fetch).collect(),
+            fetches: updates.iter().map(wire::encode_fetch).collect(),
             padding: Default::default(),
         });
     }
 }
 
-async fn ask_again(lane: &Lane) -> Result<std::convert::Infallible, Status> {
+async fn refetch_periodically(queue: &FetchQueue) -> Result<std::convert::Infallible, Status> {
     loop {
-        tokio::time::sleep(REPLICATION_ASK_AGAIN).await;
-        lane.ask_again(REPLICATION_ASK_AGAIN);
+        tokio::time::sleep(REPLICATION_REFETCH_DELAY).await;
+        queue.refetch(REPLICATION_REFETCH_DELAY);
     }
 }

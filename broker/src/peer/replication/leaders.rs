@@ -7,23 +7,23 @@ use tokio::sync::watch;
 
 use super::throttle::MoveThrottle;
 use crate::clock::Clock;
-use crate::memory::Peers;
+use crate::memory::PeerBudget;
 use crate::partition::registry::Registry;
-use crate::peer::Images;
+use crate::peer::ImageSource;
 
 /// The leader side of replication.
 pub struct Leaders {
     pub cluster: ClusterId,
     /// Returns the newest metadata, against which followers are validated.
-    pub image: Images,
+    pub image: ImageSource,
     /// Partitions of this broker.
     pub registry: Arc<Registry>,
     /// Memory budget for in-flight responses to followers.
-    pub memory: Peers,
+    pub memory: PeerBudget,
     /// Provides an upper bound for append times.
     pub clock: Clock,
     /// Shared by all moves that copy from this broker.
     pub throttle: MoveThrottle,
     /// Becomes `true` when this broker stops serving clients, which ends the streams.
-    pub unserved: watch::Receiver<bool>,
+    pub stopped_serving: watch::Receiver<bool>,
 }

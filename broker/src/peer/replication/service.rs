@@ -18,21 +18,21 @@ use super::session::Session;
 use super::wire;
 use crate::limits::{REPLICATION_REQUEST_BYTES_MAX, REPLICATION_REQUESTS_WAITING_MAX};
 use crate::partition::message::Message;
-use crate::replication::fetches::Said;
-use crate::rpc::{Calls, answer, refused};
+use crate::replication::fetches::FetchUpdate;
+use crate::rpc::{RawService, into_http_response, rejected};
 
 /// The path of the service's only method.
 pub(super) const REPLICATE: &str = "/headwater.internal.v1.ReplicationService/Replicate";
 
-impl Calls for Arc<Leaders> {
+impl RawService for Arc<Leaders> {
     const NAME: &'static str = "headwater.internal.v1.ReplicationService";
 
-    async fn answer(self, request: http::Request<Body>) -> http::Response<Body> {
-        let answers = match request.uri().path() == REPLICATE {
+    async fn handle(self, request: http::Request<Body>) -> http::Response<Body> {
+        let responses = match request.uri().path() == REPLICATE {
             true => self.replicate(request.into_body()).await,
             false => Err(Status::unimplemented("unknown method")),
         };
-        answer(answers.map(Response::new))
+        into_http_response(responses.map(Response::new))
     }
 }
 
@@ -49,55 +49,55 @@ impl Leaders {
         let first = requests.message().await?.unwrap_or_default();
         let follower = self.check(first.follower.as_ref())?;
         tracing::debug!(follower = %follower.broker, "a follower has opened a replication stream");
-        let (asks, asked) = mpsc::channel(REPLICATION_REQUESTS_WAITING_MAX);
+        let (fetch_sender, fetch_receiver) = mpsc::channel(REPLICATION_REQUESTS_WAITING_MAX);
         let leaders = self.clone();
         // Read on a separate task: a follower's progress report must not wait until it has read
         // more responses.
         let reading = tokio::spawn(async move {
-            let ended = leaders.read(follower, first, requests, &asks).await;
+            let ended = leaders.read(follower, first, requests, &fetch_sender).await;
             if let Err(status) = ended {
-                drop(asks.send(Err(status)).await);
+                drop(fetch_sender.send(Err(status)).await);
             }
         });
         let session = Session::new(
             self,
             follower.broker,
-            asked,
+            fetch_receiver,
             AbortOnDropHandle::new(reading),
         );
-        let answers = streams::unfold(session, |mut session| async {
-            let answer = session.next().await?;
-            Some((answer, session))
+        let responses = streams::unfold(session, |mut session| async {
+            let response = session.next().await?;
+            Some((response, session))
         });
-        Ok(Box::pin(answers))
+        Ok(Box::pin(responses))
     }
 
     /// Rejects all but the current registrations of this cluster's brokers.
     fn check(&self, follower: Option<&v1::ReplicateFollower>) -> Result<Peer, Status> {
         let Some(follower) = follower else {
             let message = "the first message does not identify the follower";
-            return Err(refused(Reason::InvalidRequest, message));
+            return Err(rejected(Reason::InvalidRequest, message));
         };
         if follower.cluster_id != self.cluster.to_string() {
             let message = format!(
                 "cluster_id: this broker belongs to cluster {}",
                 self.cluster
             );
-            return Err(refused(Reason::WrongCluster, message));
+            return Err(rejected(Reason::WrongCluster, message));
         }
         let broker = BrokerId(follower.broker_id as u32);
         let image = (self.image)();
-        let Some(known) = image.broker(broker) else {
+        let Some(registration) = image.broker(broker) else {
             let message = format!("broker_id: broker {broker} is not known here");
-            return Err(refused(Reason::BrokerNotFound, message));
+            return Err(rejected(Reason::BrokerNotFound, message));
         };
         let epoch = BrokerEpoch(follower.broker_epoch as u64);
-        if known.epoch != epoch {
+        if registration.epoch != epoch {
             let message = format!(
                 "broker_epoch: the current registration of broker {broker} is {}, not {}",
-                known.epoch.0, epoch.0
+                registration.epoch.0, epoch.0
             );
-            return Err(refused(Reason::BrokerEpochStale, message));
+            return Err(rejected(Reason::BrokerEpochStale, message));
         }
         Ok(Peer { broker, epoch })
     }
@@ -108,22 +108,22 @@ impl Leaders {
         follower: Peer,
         mut request: v1::ReplicateRequest,
         mut requests: Receiving<v1::ReplicateRequest>,
-        asks: &mpsc::Sender<Result<Vec<Said>, Status>>,
+        fetch_sender: &mpsc::Sender<Result<Vec<FetchUpdate>, Status>>,
     ) -> Result<(), Status> {
         loop {
-            let said = request.fetches.iter().map(wire::said);
-            let mut said = said
-                .collect::<Result<Vec<Said>, _>>()
-                .map_err(|error| refused(Reason::InvalidRequest, error.to_string()))?;
-            for Said { key, fetch, .. } in &said {
-                self.registry.shard_of(*key).send(Message::Fetched {
+            let updates = request.fetches.iter().map(wire::decode_fetch);
+            let mut updates = updates
+                .collect::<Result<Vec<FetchUpdate>, _>>()
+                .map_err(|error| rejected(Reason::InvalidRequest, error.to_string()))?;
+            for FetchUpdate { key, fetch, .. } in &updates {
+                self.registry.shard_of(*key).send(Message::FollowerFetch {
                     key: *key,
-                    by: follower,
+                    follower,
                     fetch: *fetch,
                 });
             }
-            said.retain(|said| said.asks);
-            if !said.is_empty() && asks.send(Ok(said)).await.is_err() {
+            updates.retain(|updates| updates.wants_records);
+            if !updates.is_empty() && fetch_sender.send(Ok(updates)).await.is_err() {
                 return Ok(());
             }
             match requests.message().await? {

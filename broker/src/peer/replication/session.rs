@@ -21,42 +21,42 @@ use super::throttle::MoveThrottle;
 use super::wire;
 use crate::limits::{
     FETCH_STARVED_BYTES, REPLICATION_BYTES, REPLICATION_HIGH_WATERMARK_DELAY,
-    REPLICATION_PARTITIONS_PER_ANSWER,
+    REPLICATION_PARTITIONS_PER_RESPONSE,
 };
 use crate::partition::handle::PartitionHandle;
-use crate::partition::shown::Published;
+use crate::partition::published::PublishedState;
 use crate::partition::wait::Waiter;
-use crate::replication::fetches::Said;
+use crate::replication::fetches::FetchUpdate;
 
 /// The response stream to one follower broker.
 pub(super) struct Session {
     leaders: Arc<Leaders>,
     follower: BrokerId,
-    asked: mpsc::Receiver<Result<Vec<Said>, Status>>,
+    fetches: mpsc::Receiver<Result<Vec<FetchUpdate>, Status>>,
     /// The task that reads requests. It is aborted with the session.
     _reading: AbortOnDropHandle<()>,
-    places: HashMap<usize, Place>,
-    numbers: HashMap<PartitionKey, usize>,
-    next_number: usize,
+    partitions: HashMap<usize, FollowedPartition>,
+    tokens: HashMap<PartitionKey, usize>,
+    next_token: usize,
     waiter: Arc<Waiter>,
     /// Tokens of the partitions to check.
     ready: VecDeque<usize>,
     /// Fetches for partitions that this broker does not have, or not yet.
-    absent: Vec<Said>,
+    absent: Vec<FetchUpdate>,
     added: watch::Receiver<()>,
     /// Partitions with an update that can wait until the next records or until `due`.
-    later: BTreeSet<usize>,
+    deferred: BTreeSet<usize>,
     due: Option<Instant>,
     /// Deferred partitions whose delay has expired.
-    late: BTreeSet<usize>,
+    overdue: BTreeSet<usize>,
     /// The reservation of the message that is being sent.
     memory: Option<OwnedSemaphorePermit>,
-    unserved: watch::Receiver<bool>,
+    stopped_serving: watch::Receiver<bool>,
     has_ended: bool,
 }
 
 /// A partition that the follower fetches.
-struct Place {
+struct FollowedPartition {
     key: PartitionKey,
     handle: Arc<PartitionHandle>,
     /// The pending fetch; `None` once it has a response.
@@ -64,7 +64,7 @@ struct Place {
     /// Whether the next publication wakes the session.
     is_watched: bool,
     /// The high watermark and log start last sent to the follower.
-    told: Option<(Offset, Offset)>,
+    sent_bounds: Option<(Offset, Offset)>,
     /// Whether a read has failed, so that the error is logged only once.
     has_failed: bool,
     /// The log end when the follower started copying for a move.
@@ -72,39 +72,39 @@ struct Place {
 }
 
 /// The update that a partition has for a follower.
-enum News {
+enum Update {
     None,
     /// The high watermark or log start has changed.
     Bounds,
     Records,
     Divergence(Diverged),
     /// The partition is closed, or the fetch is for an earlier leader epoch.
-    Gone,
+    Closed,
 }
 
 impl Session {
     pub(super) fn new(
         leaders: Arc<Leaders>,
         follower: BrokerId,
-        asked: mpsc::Receiver<Result<Vec<Said>, Status>>,
+        fetches: mpsc::Receiver<Result<Vec<FetchUpdate>, Status>>,
         reading: AbortOnDropHandle<()>,
     ) -> Session {
         Session {
             added: leaders.registry.watch_added(),
-            unserved: leaders.unserved.clone(),
+            stopped_serving: leaders.stopped_serving.clone(),
             leaders,
             follower,
-            asked,
+            fetches,
             _reading: reading,
-            places: HashMap::new(),
-            numbers: HashMap::new(),
-            next_number: 0,
+            partitions: HashMap::new(),
+            tokens: HashMap::new(),
+            next_token: 0,
             waiter: Arc::default(),
             ready: VecDeque::new(),
             absent: Vec::new(),
-            later: BTreeSet::new(),
+            deferred: BTreeSet::new(),
             due: None,
-            late: BTreeSet::new(),
+            overdue: BTreeSet::new(),
             memory: None,
             has_ended: false,
         }
@@ -114,9 +114,9 @@ impl Session {
     pub(super) async fn next(&mut self) -> Option<Result<v1::ReplicateResponse, Status>> {
         self.memory = None;
         while !self.has_ended {
-            let answers = self.answers().await;
-            if !answers.is_empty() {
-                return Some(Ok(v1::ReplicateResponse { answers }));
+            let responses = self.collect_responses().await;
+            if !responses.is_empty() {
+                return Some(Ok(v1::ReplicateResponse { answers: responses }));
             }
             if let Err(status) = self.wait().await {
                 self.has_ended = true;
@@ -135,132 +135,144 @@ impl Session {
                 None => std::future::pending().await,
             }
         };
-        let mut unserved = self.unserved.clone();
-        let is_unserved = async { drop(unserved.wait_for(|unserved| *unserved).await) };
+        let mut stopped_serving = self.stopped_serving.clone();
+        let is_stopped = async {
+            drop(
+                stopped_serving
+                    .wait_for(|stopped_serving| *stopped_serving)
+                    .await,
+            )
+        };
         tokio::select! {
-            asked = self.asked.recv() => match asked {
-                Some(asked) => asked?.into_iter().for_each(|said| self.ask(said)),
+            updates = self.fetches.recv() => match updates {
+                Some(updates) => updates?.into_iter().for_each(|update| self.add_fetch(update)),
                 None => self.has_ended = true,
             },
-            news = self.waiter.news() => {
-                for number in news {
-                    if let Some(place) = self.places.get_mut(&number) {
-                        place.is_watched = false;
-                        self.ready.push_back(number);
+            updated = self.waiter.updated() => {
+                for token in updated {
+                    if let Some(partition) = self.partitions.get_mut(&token) {
+                        partition.is_watched = false;
+                        self.ready.push_back(token);
                     }
                 }
             }
             _ = self.added.changed(), if !self.absent.is_empty() => {
                 let absent = std::mem::take(&mut self.absent);
-                absent.into_iter().for_each(|said| self.ask(said));
+                absent.into_iter().for_each(|update| self.add_fetch(update));
             }
-            () = is_unserved => self.has_ended = true,
+            () = is_stopped => self.has_ended = true,
             () = is_due => {
                 self.due = None;
-                self.ready.extend(&self.later);
-                self.late.append(&mut self.later);
+                self.ready.extend(&self.deferred);
+                self.overdue.append(&mut self.deferred);
             }
         }
         Ok(())
     }
 
     /// Registers a follower's request for records.
-    fn ask(&mut self, said: Said) {
-        let Said { key, fetch, .. } = said;
-        if let Some(&number) = self.numbers.get(&key)
-            && let Some(place) = self.places.get_mut(&number)
+    fn add_fetch(&mut self, update: FetchUpdate) {
+        let FetchUpdate { key, fetch, .. } = update;
+        if let Some(&token) = self.tokens.get(&key)
+            && let Some(partition) = self.partitions.get_mut(&token)
         {
-            if place.handle.published().is_some() {
-                place.fetch = Some(fetch);
-                place.told = place.told.filter(|_| !fetch.is_leaving);
-                return self.ready.push_back(number);
+            if partition.handle.published().is_some() {
+                partition.fetch = Some(fetch);
+                partition.sent_bounds = partition.sent_bounds.filter(|_| !fetch.is_leaving);
+                return self.ready.push_back(token);
             }
             // The replica may have been closed and reopened under another handle.
-            self.forget(number);
+            self.forget(token);
         }
         let Some(handle) = self.leaders.registry.get(key) else {
             self.absent.retain(|absent| absent.key != key);
-            return self.absent.push(said);
+            return self.absent.push(update);
         };
-        let number = self.next_number;
-        self.next_number += 1;
-        self.numbers.insert(key, number);
-        self.places.insert(
-            number,
-            Place {
+        let token = self.next_token;
+        self.next_token += 1;
+        self.tokens.insert(key, token);
+        self.partitions.insert(
+            token,
+            FollowedPartition {
                 key,
                 handle,
                 fetch: Some(fetch),
                 is_watched: false,
-                told: (!fetch.is_leaving).then_some((Offset::ZERO, Offset::ZERO)),
+                sent_bounds: (!fetch.is_leaving).then_some((Offset::ZERO, Offset::ZERO)),
                 has_failed: false,
                 backlog_end: None,
             },
         );
-        self.ready.push_back(number);
+        self.ready.push_back(token);
     }
 
     /// Collects the available updates, as many as fit in one message.
-    async fn answers(&mut self) -> Vec<v1::ReplicateAnswer> {
-        let mut answers = Vec::new();
-        let (mut room, memory) = match self.ready.is_empty() {
-            true => return answers,
+    async fn collect_responses(&mut self) -> Vec<v1::ReplicateAnswer> {
+        let mut responses = Vec::new();
+        let (mut capacity, memory) = match self.ready.is_empty() {
+            true => return responses,
             false => match self.leaders.memory.for_follower(REPLICATION_BYTES) {
-                Some((room, memory)) => (room, Some(memory)),
+                Some((capacity, memory)) => (capacity, Some(memory)),
                 None => (FETCH_STARVED_BYTES, None),
             },
         };
-        while 0 < room && answers.len() < REPLICATION_PARTITIONS_PER_ANSWER {
-            let Some(number) = self.ready.pop_front() else {
+        while 0 < capacity && responses.len() < REPLICATION_PARTITIONS_PER_RESPONSE {
+            let Some(token) = self.ready.pop_front() else {
                 break;
             };
-            if let Some(answer) = self.answer(number, room).await {
-                let producers = answer
+            if let Some(response) = self.partition_response(token, capacity).await {
+                let producers = response
                     .divergence
                     .as_ref()
                     .map_or(0, |it| it.producers.len());
-                room = room.saturating_sub(answer.batches.len() + producers);
-                answers.push(answer);
+                capacity = capacity.saturating_sub(response.batches.len() + producers);
+                responses.push(response);
             }
         }
-        self.memory = memory.filter(|_| !answers.is_empty());
-        answers
+        self.memory = memory.filter(|_| !responses.is_empty());
+        responses
     }
 
-    async fn answer(&mut self, number: usize, bytes_max: usize) -> Option<v1::ReplicateAnswer> {
-        let place = self.places.get_mut(&number)?;
-        let fetch = place.fetch?;
-        let (news, published) = place.news(&fetch, &self.waiter, number);
-        let is_late = self.late.remove(&number);
+    async fn partition_response(
+        &mut self,
+        token: usize,
+        bytes_max: usize,
+    ) -> Option<v1::ReplicateAnswer> {
+        let partition = self.partitions.get_mut(&token)?;
+        let fetch = partition.fetch?;
+        let (update, published) = partition.update(&fetch, &self.waiter, token);
+        let is_overdue = self.overdue.remove(&token);
         let mut divergence = None;
         let mut batches = bytes::Bytes::new();
         let mut append_time_ms = None;
-        let outcome = match news {
-            News::None => return None,
-            News::Gone => {
-                self.forget(number);
+        let outcome = match update {
+            Update::None => return None,
+            Update::Closed => {
+                self.forget(token);
                 return None;
             }
-            News::Bounds if is_late => Ok(()),
-            News::Bounds => {
-                self.tell_later(number);
+            Update::Bounds if is_overdue => Ok(()),
+            Update::Bounds => {
+                self.defer(token);
                 return None;
             }
-            News::Divergence(diverged) => {
+            Update::Divergence(diverged) => {
                 let view = published.as_ref()?.view.clone();
                 let read = tokio::task::spawn_blocking(move || diverged.with_producers(&view));
                 let read = read.await.unwrap_or(Err(LogError::Failed));
-                read.map(|diverged| divergence = Some(wire::divergence(&diverged)))
+                read.map(|diverged| divergence = Some(wire::encode_divergence(&diverged)))
             }
-            News::Records => {
+            Update::Records => {
                 let view = &published.as_ref()?.view;
                 let leaders = &self.leaders;
-                let is_move = MoveThrottle::applies(&(leaders.image)(), place.key, self.follower);
-                place.backlog_end = is_move.then(|| place.backlog_end.unwrap_or(view.end()));
-                let is_backlog = place.backlog_end.is_some_and(|end| fetch.from < end);
+                let is_move =
+                    MoveThrottle::applies(&(leaders.image)(), partition.key, self.follower);
+                partition.backlog_end =
+                    is_move.then(|| partition.backlog_end.unwrap_or(view.end()));
+                let is_backlog = partition.backlog_end.is_some_and(|end| fetch.from < end);
                 let throttled_ms = is_backlog.then(|| leaders.clock.now().monotonic_ms);
                 if throttled_ms.is_some_and(|now_ms| !leaders.throttle.has_budget(now_ms)) {
-                    self.tell_later(number);
+                    self.defer(token);
                     return None;
                 }
                 read(view.clone(), fetch.from, bytes_max)
@@ -275,24 +287,24 @@ impl Session {
             }
         };
         if let Err(error) = outcome {
-            if !std::mem::replace(&mut place.has_failed, true) {
-                tracing::error!(key = ?place.key, %error, "cannot read records for a follower");
+            if !std::mem::replace(&mut partition.has_failed, true) {
+                tracing::error!(key = ?partition.key, %error, "cannot read records for a follower");
             }
-            self.tell_later(number);
+            self.defer(token);
             return None;
         }
-        let Published {
+        let PublishedState {
             high_watermark,
             ref view,
             ..
         } = *published?;
-        place.told = Some((high_watermark, view.log_start()));
+        partition.sent_bounds = Some((high_watermark, view.log_start()));
         if divergence.is_some() || !batches.is_empty() {
-            place.fetch = None;
+            partition.fetch = None;
         }
         Some(v1::ReplicateAnswer {
-            topic_id: place.key.topic.into_bytes().to_vec().into(),
-            partition: place.key.index as i32,
+            topic_id: partition.key.topic.into_bytes().to_vec().into(),
+            partition: partition.key.index as i32,
             leader_epoch: fetch.leader_epoch.0 as i32,
             high_watermark: high_watermark.to_i64(),
             log_start: view.log_start().to_i64(),
@@ -302,66 +314,66 @@ impl Session {
         })
     }
 
-    fn tell_later(&mut self, number: usize) {
-        self.later.insert(number);
+    fn defer(&mut self, token: usize) {
+        self.deferred.insert(token);
         self.due
             .get_or_insert_with(|| Instant::now() + REPLICATION_HIGH_WATERMARK_DELAY);
     }
 
-    fn forget(&mut self, number: usize) {
-        if let Some(place) = self.places.remove(&number) {
-            self.numbers.remove(&place.key);
+    fn forget(&mut self, token: usize) {
+        if let Some(partition) = self.partitions.remove(&token) {
+            self.tokens.remove(&partition.key);
         }
     }
 }
 
-impl Place {
+impl FollowedPartition {
     /// Returns the update for the follower. If there is none, the next publication wakes the
     /// session.
-    fn news(
+    fn update(
         &mut self,
         fetch: &Fetch,
         waiter: &Arc<Waiter>,
-        number: usize,
-    ) -> (News, Option<Arc<Published>>) {
+        token: usize,
+    ) -> (Update, Option<Arc<PublishedState>>) {
         loop {
             let published = self.handle.published();
-            let news = self.compare(fetch, published.as_deref());
-            if !matches!(news, News::None | News::Bounds) || self.is_watched {
-                return (news, published);
+            let update = self.compare(fetch, published.as_deref());
+            if !matches!(update, Update::None | Update::Bounds) || self.is_watched {
+                return (update, published);
             }
             // Check once more after registering: an earlier publication wakes no waiter.
-            self.handle.shown.watch(waiter, number);
+            self.handle.publisher.watch(waiter, token);
             self.is_watched = true;
         }
     }
 
-    fn compare(&self, fetch: &Fetch, published: Option<&Published>) -> News {
+    fn compare(&self, fetch: &Fetch, published: Option<&PublishedState>) -> Update {
         let Some(published) = published else {
-            return match self.handle.shown.is_opening() {
-                true => News::None,
-                false => News::Gone,
+            return match self.handle.publisher.is_opening() {
+                true => Update::None,
+                false => Update::Closed,
             };
         };
         let view = &published.view;
-        match published.leads {
+        match published.leading_epoch {
             Some(epoch) if epoch == fetch.leader_epoch => {}
-            Some(epoch) if epoch > fetch.leader_epoch => return News::Gone,
+            Some(epoch) if epoch > fetch.leader_epoch => return Update::Closed,
             // The follower has learned of the new epoch before this broker.
-            Some(LeaderEpoch(_)) | None => return News::None,
+            Some(LeaderEpoch(_)) | None => return Update::None,
         }
         if let Some(diverged) = fetch.divergence_in(view) {
             return match &published.unverified {
-                Some(leader) if leader.is_behind(fetch) => News::None,
-                _ => News::Divergence(diverged),
+                Some(leader) if leader.is_behind(fetch) => Update::None,
+                _ => Update::Divergence(diverged),
             };
         }
         if fetch.from < view.end() && !fetch.is_leaving {
-            return News::Records;
+            return Update::Records;
         }
-        match self.told == Some((published.high_watermark, view.log_start())) {
-            true => News::None,
-            false => News::Bounds,
+        match self.sent_bounds == Some((published.high_watermark, view.log_start())) {
+            true => Update::None,
+            false => Update::Bounds,
         }
     }
 }

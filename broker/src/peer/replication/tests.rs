@@ -13,14 +13,14 @@ use uuid::Uuid;
 
 use self::node::{Nodes, TOPIC, cluster, peer};
 use crate::limits::MESSAGE_BYTES_MAX;
-use crate::partition::shown::Published;
+use crate::partition::published::PublishedState;
 
 fn key(index: u32) -> PartitionKey {
     TOPIC.partition(PartitionIdx(index))
 }
 
 #[test]
-fn a_follower_takes_over_its_leaders_log_byte_for_byte() {
+fn a_follower_copies_its_leaders_log_byte_for_byte() {
     let image = cluster(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
@@ -30,16 +30,16 @@ fn a_follower_takes_over_its_leaders_log_byte_for_byte() {
         stored.unwrap();
     }
     let end = Offset::new(4);
-    nodes.run(follower.until(key(0), |shown| shown.view.end() == end));
+    nodes.run(follower.until(key(0), |published| published.view.end() == end));
     assert_eq!(follower.bytes(key(0)), leader.bytes(key(0)));
-    nodes.run(follower.until(key(0), |shown| shown.high_watermark == end));
-    let appended_ms = |shown: &Published| shown.view.latest_append_ms(end);
+    nodes.run(follower.until(key(0), |published| published.high_watermark == end));
+    let appended_ms = |published: &PublishedState| published.view.latest_append_ms(end);
     assert_eq!(
-        appended_ms(&follower.shown(key(0))),
-        appended_ms(&leader.shown(key(0)))
+        appended_ms(&follower.published(key(0))),
+        appended_ms(&leader.published(key(0)))
     );
-    let refused = nodes.run(follower.append(key(0), Acks::All, 1));
-    assert_eq!(refused, Err(Rejection::NotLeader));
+    let rejected = nodes.run(follower.append(key(0), Acks::All, 1));
+    assert_eq!(rejected, Err(Rejection::NotLeader));
 }
 
 #[test]
@@ -66,71 +66,72 @@ fn the_largest_batches_of_several_leaders_pass_through_a_small_share() {
 }
 
 #[test]
-fn an_append_to_all_waits_for_the_follower_and_a_broken_connection_is_made_again() {
+fn acks_all_waits_for_the_follower_and_a_broken_connection_is_reopened() {
     let image = cluster(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
     nodes.run(leader.append(key(0), Acks::All, 10)).unwrap();
-    leader.relay.cut();
-    leader.relay.close();
+    leader.relay.disconnect_all();
+    leader.relay.block();
     nodes.run(async {
-        let waits = leader.append(key(0), Acks::All, 10);
-        tokio::pin!(waits);
-        let alone = leader.append(key(0), Acks::Leader, 10);
+        let acks_all = leader.append(key(0), Acks::All, 10);
+        tokio::pin!(acks_all);
+        let acks_leader = leader.append(key(0), Acks::Leader, 10);
         tokio::select! {
             biased;
-            _ = &mut waits => panic!("the follower has not stored it"),
-            alone = alone => drop(alone.unwrap()),
+            _ = &mut acks_all => panic!("the follower has not stored it"),
+            acks_leader = acks_leader => drop(acks_leader.unwrap()),
         }
-        assert_eq!(leader.shown(key(0)).high_watermark, Offset::new(1));
-        leader.relay.open();
-        waits.await.unwrap();
+        assert_eq!(leader.published(key(0)).high_watermark, Offset::new(1));
+        leader.relay.unblock();
+        acks_all.await.unwrap();
     });
     assert_eq!(follower.bytes(key(0)), leader.bytes(key(0)));
 }
 
 #[test]
-fn what_a_deposed_leader_has_beyond_the_new_one_is_cut() {
+fn a_deposed_leaders_divergent_records_are_truncated() {
     let mut image = cluster(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (deposed, leader) = nodes.leader_and_follower(key(0));
     for _ in 0..3 {
         nodes.run(deposed.append(key(0), Acks::All, 10)).unwrap();
     }
-    deposed.relay.cut();
-    deposed.relay.close();
+    deposed.relay.disconnect_all();
+    deposed.relay.block();
     for _ in 0..4 {
         nodes.run(deposed.append(key(0), Acks::Leader, 20)).unwrap();
     }
     // The old leader is cut off from the quorum in both directions.
-    let gone = peer(&image, deposed.id);
-    image.apply(&Command::FenceBroker(gone)).unwrap();
-    leader.carry_out(&image);
+    let fenced = peer(&image, deposed.id);
+    image.apply(&Command::FenceBroker(fenced)).unwrap();
+    leader.reconcile(&image);
     for _ in 0..2 {
         nodes.run(leader.append(key(0), Acks::All, 30)).unwrap();
     }
-    image.apply(&Command::UnfenceBroker(gone)).unwrap();
-    nodes.carry_out(&image);
+    image.apply(&Command::UnfenceBroker(fenced)).unwrap();
+    nodes.reconcile(&image);
     nodes.bring_in_sync(&mut image, key(0));
     nodes.run(leader.append(key(0), Acks::All, 40)).unwrap();
-    assert_eq!(leader.shown(key(0)).view.end(), Offset::new(6));
+    assert_eq!(leader.published(key(0)).view.end(), Offset::new(6));
     assert_eq!(deposed.bytes(key(0)), leader.bytes(key(0)));
 }
 
 #[test]
-fn a_replica_that_is_taken_away_leaves_nothing_and_one_that_is_new_begins_where_the_leaders_disk_does()
- {
+fn a_removed_replica_leaves_no_files_and_a_new_one_starts_at_the_leaders_local_start() {
     let mut image = cluster(2, 2, 2);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
     for _ in 0..3 {
         nodes.run(leader.append(key(0), Acks::All, 10)).unwrap();
     }
-    replicate(&mut image, 1);
-    nodes.carry_out(&image);
+    set_replication_factor(&mut image, 1);
+    nodes.reconcile(&image);
     assert!(follower.has_files(key(0)), "until the leader has confirmed");
     while follower.handle(key(0)).is_some() {
-        nodes.run(follower.until(key(0), |shown| shown.agreement == LogMatch::Confirmed));
+        nodes.run(follower.until(key(0), |published| {
+            published.log_match == LogMatch::Confirmed
+        }));
         follower.dispose();
     }
     assert!(!follower.has_files(key(0)));
@@ -140,15 +141,15 @@ fn a_replica_that_is_taken_away_leaves_nothing_and_one_that_is_new_begins_where_
     let handle = leader.handle(key(0)).unwrap();
     nodes.run(handle.delete_records(None)).unwrap();
     nodes.run(leader.append(key(0), Acks::All, 30)).unwrap();
-    replicate(&mut image, 2);
-    nodes.carry_out(&image);
+    set_replication_factor(&mut image, 2);
+    nodes.reconcile(&image);
     nodes.bring_in_sync(&mut image, key(0));
     assert_eq!(follower.bytes(key(0)), leader.bytes(key(0)));
-    assert_eq!(follower.shown(key(0)).view.log_start(), Offset::new(4));
+    assert_eq!(follower.published(key(0)).view.log_start(), Offset::new(4));
 }
 
 /// Sets the topic's replication factor.
-fn replicate(image: &mut Image, replicas: u32) {
+fn set_replication_factor(image: &mut Image, replicas: u32) {
     let update = UpdateTopic {
         id: TOPIC,
         expected_revision: image.topic_by_id(TOPIC).unwrap().revision,
@@ -167,31 +168,35 @@ fn a_thousand_idle_partitions_cost_no_messages() {
     let (leader, _) = nodes.leader_and_follower(key(0));
     // Repeat until all initial fetches are sent. The traffic would never get this low if every
     // partition were part of each message.
-    let mut passed = u64::MAX;
-    while 10_000 < passed {
+    let mut transferred = u64::MAX;
+    while 10_000 < transferred {
         let before = leader.relay.bytes();
         for _ in 0..10 {
             nodes.run(leader.append(key(0), Acks::All, 1)).unwrap();
         }
-        passed = leader.relay.bytes() - before;
+        transferred = leader.relay.bytes() - before;
     }
 }
 
 #[test]
-fn brokers_of_other_clusters_and_of_earlier_registrations_are_refused() {
+fn brokers_of_other_clusters_and_of_earlier_registrations_are_rejected() {
     let image = cluster(2, 2, 1);
     let nodes = Nodes::start(&image, 2);
     let (leader, follower) = nodes.leader_and_follower(key(0));
-    let own = follower.peer;
+    let current = follower.peer;
     let stale = Peer {
-        epoch: BrokerEpoch(own.epoch.0 - 1),
-        ..own
+        epoch: BrokerEpoch(current.epoch.0 - 1),
+        ..current
     };
     for (cluster, peer, reason) in [
-        (Uuid::from_u128(9).to_string(), own, "belongs to cluster"),
+        (
+            Uuid::from_u128(9).to_string(),
+            current,
+            "belongs to cluster",
+        ),
         (node::CLUSTER.to_string(), stale, "current registration"),
     ] {
-        let refused = nodes.run(leader.say_hello(cluster, peer)).unwrap_err();
-        assert!(refused.message().contains(reason), "{refused}");
+        let rejected = nodes.run(leader.open_stream(cluster, peer)).unwrap_err();
+        assert!(rejected.message().contains(reason), "{rejected}");
     }
 }

@@ -6,7 +6,7 @@ use headwater_proto::internal::v1;
 use headwater_record::{LeaderEpoch, Offset, RecordError, batches};
 use uuid::Uuid;
 
-use crate::replication::fetches::Said;
+use crate::replication::fetches::FetchUpdate;
 
 /// An invalid replication message.
 #[derive(Debug, thiserror::Error)]
@@ -23,8 +23,12 @@ pub(super) enum WireError {
 }
 
 /// Encodes a fetch update.
-pub(super) fn fetch(said: &Said) -> v1::ReplicateFetch {
-    let Said { key, fetch, asks } = *said;
+pub(super) fn encode_fetch(update: &FetchUpdate) -> v1::ReplicateFetch {
+    let FetchUpdate {
+        key,
+        fetch,
+        wants_records,
+    } = *update;
     v1::ReplicateFetch {
         topic_id: key.topic.into_bytes().to_vec().into(),
         partition: key.index as i32,
@@ -32,7 +36,7 @@ pub(super) fn fetch(said: &Said) -> v1::ReplicateFetch {
         from: fetch.from.to_i64(),
         last_epoch: fetch.last_epoch.map(|epoch| epoch.0 as i32),
         stored_end: fetch.stored_end.to_i64(),
-        asks,
+        asks: wants_records,
         log_start: fetch.log_start.map(Offset::to_i64),
         refused_truncation: fetch.rejected_truncation.map(Offset::to_i64),
         leaving: fetch.is_leaving,
@@ -40,8 +44,8 @@ pub(super) fn fetch(said: &Said) -> v1::ReplicateFetch {
 }
 
 /// Decodes a fetch update.
-pub(super) fn said(fetch: &v1::ReplicateFetch) -> Result<Said, WireError> {
-    Ok(Said {
+pub(super) fn decode_fetch(fetch: &v1::ReplicateFetch) -> Result<FetchUpdate, WireError> {
+    Ok(FetchUpdate {
         key: key(&fetch.topic_id, fetch.partition)?,
         fetch: Fetch {
             leader_epoch: epoch(fetch.leader_epoch)?,
@@ -52,12 +56,12 @@ pub(super) fn said(fetch: &v1::ReplicateFetch) -> Result<Said, WireError> {
             rejected_truncation: fetch.refused_truncation.map(offset).transpose()?,
             is_leaving: fetch.leaving,
         },
-        asks: fetch.asks,
+        wants_records: fetch.asks,
     })
 }
 
 /// Encodes the point where the logs diverge.
-pub(super) fn divergence(diverged: &Diverged) -> v1::ReplicateDivergence {
+pub(super) fn encode_divergence(diverged: &Diverged) -> v1::ReplicateDivergence {
     let number = |epoch: LeaderEpoch| epoch.0 as i32;
     v1::ReplicateDivergence {
         from: diverged.fetch.from.to_i64(),
@@ -70,18 +74,18 @@ pub(super) fn divergence(diverged: &Diverged) -> v1::ReplicateDivergence {
 }
 
 /// A leader's decoded response for one partition.
-pub(super) struct Answered {
+pub(super) struct DecodedResponse {
     pub(super) key: PartitionKey,
     pub(super) input: Input,
     /// Whether this completes the fetch; otherwise the fetch is still pending.
-    pub(super) is_last: bool,
+    pub(super) completes_fetch: bool,
 }
 
 /// Decodes a partition's response and verifies its batches.
-pub(super) fn answered(answer: v1::ReplicateAnswer) -> Result<Answered, WireError> {
-    let key = key(&answer.topic_id, answer.partition)?;
-    let leader_epoch = epoch(answer.leader_epoch)?;
-    if let Some(divergence) = answer.divergence {
+pub(super) fn decode_response(response: v1::ReplicateAnswer) -> Result<DecodedResponse, WireError> {
+    let key = key(&response.topic_id, response.partition)?;
+    let leader_epoch = epoch(response.leader_epoch)?;
+    if let Some(divergence) = response.divergence {
         let from = offset(divergence.from)?;
         let fetch = Fetch {
             leader_epoch,
@@ -93,7 +97,7 @@ pub(super) fn answered(answer: v1::ReplicateAnswer) -> Result<Answered, WireErro
             rejected_truncation: None,
             is_leaving: false,
         };
-        return Ok(Answered {
+        return Ok(DecodedResponse {
             key,
             input: Input::Diverged(Diverged {
                 fetch,
@@ -102,22 +106,22 @@ pub(super) fn answered(answer: v1::ReplicateAnswer) -> Result<Answered, WireErro
                 log_start: offset(divergence.log_start)?,
                 producers: divergence.producers,
             }),
-            is_last: true,
+            completes_fetch: true,
         });
     }
-    let is_last = !answer.batches.is_empty();
-    let batches = batches(answer.batches).collect::<Result<_, _>>();
+    let has_batches = !response.batches.is_empty();
+    let batches = batches(response.batches).collect::<Result<_, _>>();
     let records = Records {
         leader_epoch,
         batches: batches.map_err(|source| WireError::Records { key, source })?,
-        append_time_ms: answer.append_time_ms,
-        high_watermark: offset(answer.high_watermark)?,
-        log_start: offset(answer.log_start)?,
+        append_time_ms: response.append_time_ms,
+        high_watermark: offset(response.high_watermark)?,
+        log_start: offset(response.log_start)?,
     };
-    Ok(Answered {
+    Ok(DecodedResponse {
         key,
         input: Input::Replicate(records),
-        is_last,
+        completes_fetch: has_batches,
     })
 }
 

@@ -15,9 +15,9 @@ use crate::net::Listeners;
 use crate::partition::handle::PartitionHandle;
 
 const TOPIC: TopicId = TopicId(Uuid::from_u128(3));
-const ROOMY: u64 = 1 << 30;
+const LARGE_CAPACITY: u64 = 1 << 30;
 
-fn open_on(disk: &SimDisk, reserve: &str) -> anyhow::Result<Data> {
+fn open_on(disk: &SimDisk, reserve: &str) -> anyhow::Result<OpenData> {
     let settings = Settings::embedded(&[
         ("data_dir", "simulated"),
         ("storage.shards", "1"),
@@ -39,11 +39,11 @@ fn open_on(disk: &SimDisk, reserve: &str) -> anyhow::Result<Data> {
         &Arc::new(settings),
         &metrics,
         directory,
-        Belonging {
+        ClusterMembership {
             cluster,
             joined: None,
         },
-        Ways {
+        Network {
             listeners: Listeners::new(),
             peers: None,
             metadata: watch::Sender::new(None),
@@ -52,7 +52,7 @@ fn open_on(disk: &SimDisk, reserve: &str) -> anyhow::Result<Data> {
     )
 }
 
-fn create_topic(broker: &Data) {
+fn create_topic(broker: &OpenData) {
     let command = Command::CreateTopic(CreateTopic {
         id: TOPIC,
         name: TopicName::parse("orders", "default").unwrap(),
@@ -66,16 +66,16 @@ fn create_topic(broker: &Data) {
     let runtime = tokio::runtime::Builder::new_current_thread().build();
     runtime.unwrap().block_on(async {
         broker.metadata.propose(command).await.unwrap();
-        broker.metadata.carried_out().await;
+        broker.metadata.reconciled().await;
     });
 }
 
-fn end(broker: &Data) -> u64 {
+fn end(broker: &OpenData) -> u64 {
     let published = partition(broker).published().unwrap();
     published.high_watermark.get()
 }
 
-fn partition(broker: &Data) -> Arc<PartitionHandle> {
+fn partition(broker: &OpenData) -> Arc<PartitionHandle> {
     let key = PartitionKey {
         topic: TOPIC.0,
         index: 0,
@@ -87,44 +87,44 @@ fn partition(broker: &Data) -> Arc<PartitionHandle> {
 /// `free_bytes` left.
 fn full_disk(records: u64, reserve: &str, free_bytes: u64) -> SimDisk {
     let disk = SimDisk::new(1);
-    disk.set_capacity(ROOMY);
+    disk.set_capacity(LARGE_CAPACITY);
     let broker = open_on(&disk, reserve).unwrap();
     create_topic(&broker);
     for _ in 0..records {
         partition(&broker).append_one().unwrap();
     }
-    let left = disk.crash(Survival::Nothing);
+    let crashed = disk.crash(Survival::Nothing);
     // Space that was only preallocated does not survive a simulated power loss.
     let reserve = Path::new("reserve");
-    left.put(reserve, &disk.read(reserve).unwrap());
-    let space = left.space().unwrap();
-    left.set_capacity(space.total_bytes - space.free_bytes + free_bytes);
-    left
+    crashed.put(reserve, &disk.read(reserve).unwrap());
+    let space = crashed.space().unwrap();
+    crashed.set_capacity(space.total_bytes - space.free_bytes + free_bytes);
+    crashed
 }
 
 #[test]
-fn a_start_on_a_full_disk_recovers_all_refuses_new_records_and_takes_them_once_there_is_room() {
+fn startup_on_a_full_disk_recovers_and_rejects_records_until_space_is_freed() {
     let disk = full_disk(50, "1MiB", 0);
     let broker = open_on(&disk, "1MiB").unwrap();
     assert_eq!(end(&broker), 50);
-    let refused = partition(&broker).append_one().unwrap_err().to_string();
-    assert!(refused.contains("storage is full"), "{refused}");
-    disk.set_capacity(ROOMY);
+    let rejected = partition(&broker).append_one().unwrap_err().to_string();
+    assert!(rejected.contains("storage is full"), "{rejected}");
+    disk.set_capacity(LARGE_CAPACITY);
     broker.storage.check_space().unwrap();
     partition(&broker).append_one().unwrap();
 }
 
 #[test]
-fn a_journal_for_which_there_is_too_little_room_is_written_back_with_the_reserve() {
+fn journal_replay_uses_the_reserve_on_a_nearly_full_disk() {
     let disk = full_disk(300, "2MiB", 2 << 20);
     assert_eq!(end(&open_on(&disk, "2MiB").unwrap()), 300);
 }
 
 #[test]
-fn a_start_that_a_full_disk_prevents_says_what_to_do_and_goes_well_later() {
+fn startup_that_fails_on_a_full_disk_gives_a_remedy_and_succeeds_later() {
     let disk = full_disk(50, "0", 0);
     let error = format!("{:#}", open_on(&disk, "0").err().unwrap());
     assert!(error.contains("grow the volume"), "{error}");
-    disk.set_capacity(ROOMY);
+    disk.set_capacity(LARGE_CAPACITY);
     assert_eq!(end(&open_on(&disk, "0").unwrap()), 50);
 }

@@ -11,7 +11,7 @@ use rand::Rng;
 
 use super::super::{BrokerTier, metadata_head};
 use super::Driver;
-use super::work::Done;
+use super::jobs::Completion;
 use crate::clock::Clock;
 use crate::metadata::MetadataHandle;
 
@@ -25,20 +25,20 @@ impl Driver {
         }
         self.committing = true;
         self.commit_at_ms = now_ms + self.parts.tier.settings.commit_interval.as_millis() as u64;
-        let some = self.proposals.len().min(TIER_HEADS_PER_COMMAND_MAX);
-        let proposals: Vec<Proposal> = self.proposals.drain(..some).collect();
+        let count = self.proposals.len().min(TIER_HEADS_PER_COMMAND_MAX);
+        let proposals: Vec<Proposal> = self.proposals.drain(..count).collect();
         let tier = self.parts.tier.clone();
         let clock = self.parts.clock.clone();
         let metadata = self.parts.metadata.clone();
         let broker = self.parts.broker;
         self.running.spawn(async move {
             let result = propose(&tier, &clock, &metadata, broker, &proposals).await;
-            Done::Commit(proposals, result)
+            Completion::Commit(proposals, result)
         });
     }
 
     /// Notifies the partitions of the results of their proposals.
-    pub(super) fn committed(
+    pub(super) fn on_commit_completed(
         &mut self,
         proposals: &[Proposal],
         result: &Result<HashMap<PartitionKey, String>, String>,
@@ -52,16 +52,16 @@ impl Driver {
             if slot.partition.leader_epoch() != proposal.head.leader_epoch {
                 continue;
             }
-            let why = match result {
-                Ok(refused) => refused.get(&proposal.key),
-                Err(why) => Some(why),
+            let reason = match result {
+                Ok(rejected) => rejected.get(&proposal.key),
+                Err(reason) => Some(reason),
             };
-            if let Some(why) = why {
+            if let Some(reason) = reason {
                 tracing::warn!(partition = ?proposal.key, why = reason, "cannot commit a tier head");
             }
-            let why = why.map(String::as_str);
+            let reason = reason.map(String::as_str);
             slot.partition
-                .on_commit_result(why, now, rand::rng().random());
+                .on_commit_result(reason, now, rand::rng().random());
             self.wake(proposal.key);
         }
     }
@@ -76,7 +76,7 @@ async fn propose(
 ) -> Result<HashMap<PartitionKey, String>, String> {
     let checked = tier.fence.check(&tier.tier, clock.now().monotonic_ms).await;
     if let Err(error) = checked {
-        tier.state.gives_up(&error);
+        tier.state.record_ownership_loss(&error);
         return Err(error.to_string());
     }
     if tier.fence.is_stale(clock.now().monotonic_ms) {
@@ -91,8 +91,10 @@ async fn propose(
         broker,
         heads: heads.collect(),
     };
-    let judged = metadata.propose(command).await;
-    let refused = judged.map_err(|error| error.to_string())?.rejected;
-    let refused = refused.into_iter();
-    Ok(refused.map(|(key, why)| (key, why.to_string())).collect())
+    let result = metadata.propose(command).await;
+    let rejected = result.map_err(|error| error.to_string())?.rejected;
+    let rejected = rejected.into_iter();
+    Ok(rejected
+        .map(|(key, reason)| (key, reason.to_string()))
+        .collect())
 }

@@ -6,13 +6,13 @@ use headwater_core::replica::TierView;
 use headwater_record::Offset;
 use headwater_tier::{Head, LogState, Partition};
 
-use crate::partition::shown::Published;
+use crate::partition::published::PublishedState;
 
 pub(super) struct Slot {
     pub(super) partition: Partition,
     /// Whether a job has completed since the last plan.
-    pub(super) touched: bool,
-    pub(super) look_at_ms: u64,
+    pub(super) is_dirty: bool,
+    pub(super) poll_at_ms: u64,
     /// The topic's revision at the last plan.
     pub(super) revision: Revision,
     pub(super) tiering: bool,
@@ -24,8 +24,8 @@ impl Slot {
     pub(super) fn new(partition: Partition, revision: Revision) -> Slot {
         Slot {
             partition,
-            touched: true,
-            look_at_ms: 0,
+            is_dirty: true,
+            poll_at_ms: 0,
             revision,
             tiering: true,
             backlog: (0, 0, None),
@@ -35,14 +35,14 @@ impl Slot {
 
     /// Returns whether the metadata names this broker as the partition's leader, under the same
     /// epoch.
-    pub(super) fn is_led(&self, partition: &metadata::Partition, broker: BrokerId) -> bool {
+    pub(super) fn is_led_by(&self, partition: &metadata::Partition, broker: BrokerId) -> bool {
         let epoch = self.partition.leader_epoch();
         (partition.leader, partition.leader_epoch) == (Some(broker), epoch)
     }
 
     pub(super) fn is_due(
         &self,
-        published: &Published,
+        published: &PublishedState,
         head: Option<Head>,
         revision: Revision,
         now_ms: u64,
@@ -53,13 +53,13 @@ impl Slot {
             .upload_end()
             .unwrap_or(log_start)
             .max(log_start);
-        let sealed = self.tiering && published.sealed_end > reached;
-        let moved = head != self.partition.head() || revision != self.revision;
-        let something_to_do = self.touched || sealed || moved;
-        now_ms >= self.look_at_ms || (something_to_do && !self.backs_off(now_ms))
+        let has_sealed_segments = self.tiering && published.sealed_end > reached;
+        let has_changed = head != self.partition.head() || revision != self.revision;
+        let has_work = self.is_dirty || has_sealed_segments || has_changed;
+        now_ms >= self.poll_at_ms || (has_work && !self.is_backing_off(now_ms))
     }
 
-    pub(super) fn backs_off(&self, now_ms: u64) -> bool {
+    pub(super) fn is_backing_off(&self, now_ms: u64) -> bool {
         now_ms < self.partition.retry_at_ms()
     }
 }

@@ -1,7 +1,7 @@
 //! Cloud object stores: S3, Google Cloud Storage and Azure Blob Storage.
 
-mod answer;
 mod http;
+mod response;
 mod signed;
 mod sources;
 
@@ -15,13 +15,13 @@ use super::url::StoreUrl;
 /// Builds an opendal operator without layers. Errors that concern the store itself, and not an
 /// object, have a [`headwater_tier::store::Verdict`] as their source.
 pub(super) fn operator(
-    place: &StoreUrl,
+    url: &StoreUrl,
     credentials: Option<&Credentials>,
 ) -> anyhow::Result<Operator> {
     // Credential providers use TLS even if the store's endpoint does not.
-    let encrypted = credentials.is_none() || !address(place).starts_with("http://");
+    let encrypted = credentials.is_none() || !address(url).starts_with("http://");
     let http = http::transport(encrypted)?;
-    Ok(match place {
+    Ok(match url {
         StoreUrl::Fs { .. } | StoreUrl::Memory => unreachable!("only for the clouds"),
         StoreUrl::S3 {
             bucket,
@@ -43,9 +43,9 @@ pub(super) fn operator(
             if credentials.is_some() {
                 builder = builder.disable_config_load();
             }
-            let way = reqsign_aws_v4::RequestSigner::new("s3", &region);
+            let request_signer = reqsign_aws_v4::RequestSigner::new("s3", &region);
             let operator = Operator::new(builder)?;
-            signed::signed(operator, http, sources::aws(credentials)?, way)
+            signed::with_signing(operator, http, sources::aws(credentials)?, request_signer)
         }
         StoreUrl::Gcs {
             bucket,
@@ -59,18 +59,18 @@ pub(super) fn operator(
             }
             let credentials = sources::google(credentials)?;
             let operator = Operator::new(builder)?;
-            signed::signed(operator, http, credentials, sources::google_signer())
+            signed::with_signing(operator, http, credentials, sources::google_signer())
         }
         StoreUrl::Azblob {
             container, prefix, ..
         } => {
-            let account = account_of(place, credentials).with_context(|| {
+            let account = account_of(url, credentials).with_context(|| {
                 format!(
                     "tier.url: azblob://{container} names no storage account; add ?account=, put a file account_name \
                      into tier.credentials_dir, or set AZURE_STORAGE_ACCOUNT_NAME"
                 )
             })?;
-            let endpoint = match place {
+            let endpoint = match url {
                 StoreUrl::Azblob {
                     endpoint: Some(endpoint),
                     ..
@@ -83,22 +83,22 @@ pub(super) fn operator(
                 .endpoint(&endpoint)
                 .skip_signature();
             let credentials = sources::azure(&account, credentials)?;
-            let way = reqsign_azure_storage::RequestSigner::new();
-            signed::signed(Operator::new(builder)?, http, credentials, way)
+            let request_signer = reqsign_azure_storage::RequestSigner::new();
+            signed::with_signing(Operator::new(builder)?, http, credentials, request_signer)
         }
     })
 }
 
 /// Returns the proxy that the environment configures for the store, without user and password.
-pub(super) fn proxy(place: &StoreUrl) -> Option<String> {
-    let address = address(place).parse().ok()?;
+pub(super) fn proxy(url: &StoreUrl) -> Option<String> {
+    let address = address(url).parse().ok()?;
     let proxy = Matcher::from_system().intercept(&address)?;
     Some(proxy.uri().to_string())
 }
 
 /// Returns the store's endpoint, or a representative host of the same service.
-fn address(place: &StoreUrl) -> &str {
-    match place {
+fn address(url: &StoreUrl) -> &str {
+    match url {
         StoreUrl::Fs { .. } | StoreUrl::Memory => "",
         StoreUrl::S3 { endpoint, .. } => endpoint.as_deref().unwrap_or("https://s3.amazonaws.com"),
         StoreUrl::Gcs { endpoint, .. } => endpoint
@@ -110,15 +110,15 @@ fn address(place: &StoreUrl) -> &str {
     }
 }
 
-fn region_of(bucket: &str, given: Option<&str>, has_endpoint: bool) -> anyhow::Result<String> {
+fn region_of(bucket: &str, configured: Option<&str>, has_endpoint: bool) -> anyhow::Result<String> {
     let from_environment =
         || std::env::var("AWS_REGION").or_else(|_| std::env::var("AWS_DEFAULT_REGION"));
     // S3-compatible servers accept any region, and most default to this one.
-    let of_endpoint = || has_endpoint.then(|| "us-east-1".to_owned());
-    given
+    let from_endpoint = || has_endpoint.then(|| "us-east-1".to_owned());
+    configured
         .map(str::to_owned)
         .or_else(|| from_environment().ok())
-        .or_else(of_endpoint)
+        .or_else(from_endpoint)
         .with_context(|| {
             format!("tier.url: s3://{bucket} has no region; add ?region=, or set AWS_REGION")
         })
@@ -130,15 +130,15 @@ fn endpoint_in_china(region: &str) -> Option<String> {
     region.starts_with("cn-").then(endpoint)
 }
 
-fn account_of(place: &StoreUrl, credentials: Option<&Credentials>) -> Option<String> {
+fn account_of(url: &StoreUrl, credentials: Option<&Credentials>) -> Option<String> {
     let StoreUrl::Azblob {
         account, endpoint, ..
-    } = place
+    } = url
     else {
         return None;
     };
     // https://ACCOUNT.blob.core.windows.net
-    let of_endpoint = || {
+    let from_endpoint = || {
         let (_, host) = endpoint.as_deref()?.split_once("://")?;
         let (account, _) = host.split_once(".blob.")?;
         Some(account.to_owned())
@@ -147,7 +147,7 @@ fn account_of(place: &StoreUrl, credentials: Option<&Credentials>) -> Option<Str
         .clone()
         .or_else(|| Some(credentials?.find("account_name")?.to_owned()))
         .or_else(|| std::env::var("AZURE_STORAGE_ACCOUNT_NAME").ok())
-        .or_else(of_endpoint)
+        .or_else(from_endpoint)
 }
 
 #[cfg(test)]
@@ -155,18 +155,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn buckets_in_china_have_a_domain_of_their_own() {
+    fn buckets_in_china_use_their_own_domain() {
         let beijing = "https://s3.cn-north-1.amazonaws.com.cn";
         assert_eq!(endpoint_in_china("cn-north-1").as_deref(), Some(beijing));
         assert_eq!(endpoint_in_china("eu-central-1"), None);
     }
 
     #[test]
-    fn the_account_of_azure_may_stand_in_the_address_alone() {
-        let place = StoreUrl::parse("azblob://c/p?endpoint=https://acme.blob.core.windows.net");
+    fn the_azure_account_can_come_from_the_endpoint() {
+        let url = StoreUrl::parse("azblob://c/p?endpoint=https://acme.blob.core.windows.net");
         // The environment variable takes precedence.
         if std::env::var_os("AZURE_STORAGE_ACCOUNT_NAME").is_none() {
-            let account = account_of(&place.unwrap(), None);
+            let account = account_of(&url.unwrap(), None);
             assert_eq!(account.as_deref(), Some("acme"));
         }
     }

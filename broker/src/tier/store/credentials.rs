@@ -17,34 +17,34 @@ pub(super) struct Credentials(BTreeMap<&'static str, String>);
 
 impl Credentials {
     /// Reads the files that this kind of store needs, and ignores any others.
-    pub(super) fn read(dir: &Path, place: &StoreUrl) -> anyhow::Result<Credentials> {
-        let (needed, more): (&[&'static str], &[&'static str]) = match place {
+    pub(super) fn read(dir: &Path, url: &StoreUrl) -> anyhow::Result<Credentials> {
+        let (required, optional): (&[&'static str], &[&'static str]) = match url {
             StoreUrl::S3 { .. } => (&["access_key_id", "secret_access_key"], &["session_token"]),
             StoreUrl::Gcs { .. } => (&["credential.json"], &[]),
             StoreUrl::Azblob { .. } => (&["account_key"], &["account_name"]),
             StoreUrl::Fs { .. } | StoreUrl::Memory => (&[], &[]),
         };
         let mut values = BTreeMap::new();
-        for name in needed.iter().chain(more) {
+        for name in required.iter().chain(optional) {
             let file = dir.join(name);
-            let what = || format!("tier.credentials_dir: cannot read {}", file.display());
+            let context = || format!("tier.credentials_dir: cannot read {}", file.display());
             match read(&file) {
                 Ok(value) => drop(values.insert(*name, value)),
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                Err(error) => return Err(error).with_context(what),
+                Err(error) => return Err(error).with_context(context),
             }
         }
-        for name in needed {
+        for name in required {
             let value = values.get(name).map(String::as_str).unwrap_or_default();
             ensure!(
                 !value.is_empty(),
                 "tier.credentials_dir: {} holds no {name}; files needed: {}",
                 dir.display(),
-                needed.join(", ")
+                required.join(", ")
             );
         }
         let credentials = Credentials(values);
-        if matches!(place, StoreUrl::Gcs { .. }) {
+        if matches!(url, StoreUrl::Gcs { .. }) {
             credentials.google_json()?;
         }
         Ok(credentials)
@@ -79,11 +79,11 @@ impl Credentials {
 }
 
 /// Describes where the credentials are looked up, for error messages.
-pub(super) fn places(place: &StoreUrl, dir: Option<&Path>) -> String {
+pub(super) fn describe_sources(url: &StoreUrl, dir: Option<&Path>) -> String {
     if let Some(dir) = dir {
         return format!("the files of tier.credentials_dir, {}", dir.display());
     }
-    let variables = match place {
+    let variables = match url {
         StoreUrl::S3 { .. } => "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, the AWS profile",
         StoreUrl::Gcs { .. } => "GOOGLE_APPLICATION_CREDENTIALS, gcloud's own",
         StoreUrl::Azblob { .. } => {

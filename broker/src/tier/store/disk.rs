@@ -13,13 +13,17 @@ use uuid::Uuid;
 /// Opens the directory, creating it if absent. Blocking; must be called within a runtime.
 pub(super) fn open(dir: &Path) -> Result<FsStore, StoreError> {
     let disk = OsDisk::open_shared(dir).map_err(|error| {
-        let mut told = StoreError::from_io("open the directory", &dir.to_string_lossy(), &error);
+        let mut store_error =
+            StoreError::from_io("open the directory", &dir.to_string_lossy(), &error);
         // These kinds describe a single object, but here the whole store is unusable.
-        if matches!(told.kind, StoreErrorKind::NotFound | StoreErrorKind::Exists) {
-            told.kind = StoreErrorKind::NoStore;
+        if matches!(
+            store_error.kind,
+            StoreErrorKind::NotFound | StoreErrorKind::Exists
+        ) {
+            store_error.kind = StoreErrorKind::NoStore;
         }
-        told.detail = format!("cannot open the directory {}: {error}", dir.display());
-        told
+        store_error.detail = format!("cannot open the directory {}: {error}", dir.display());
+        store_error
     })?;
     let host = Host {
         runtime: Handle::current(),

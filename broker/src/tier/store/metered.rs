@@ -11,46 +11,46 @@ use tokio::sync::Semaphore;
 
 use super::{StoreMetrics, StoreOptions};
 
-pub(super) struct Metered {
+pub(super) struct MeteredStore {
     store: Arc<dyn Store>,
-    reads: Gate,
-    writes: Gate,
+    reads: Limiter,
+    writes: Limiter,
 }
 
 /// Limits the number of concurrent calls and records their metrics.
 #[derive(Clone)]
-struct Gate {
-    places: Arc<Semaphore>,
+struct Limiter {
+    permits: Arc<Semaphore>,
     metrics: StoreMetrics,
 }
 
-impl Metered {
+impl MeteredStore {
     pub(super) fn new(
         store: Arc<dyn Store>,
         options: &StoreOptions,
         metrics: &StoreMetrics,
-    ) -> Metered {
-        let gate = |places: usize| Gate {
-            places: Arc::new(Semaphore::new(places.max(1))),
+    ) -> MeteredStore {
+        let limiter = |permits: usize| Limiter {
+            permits: Arc::new(Semaphore::new(permits.max(1))),
             metrics: metrics.clone(),
         };
-        Metered {
+        MeteredStore {
             store,
-            reads: gate(options.reads_max),
-            writes: gate(options.writes_max),
+            reads: limiter(options.reads_max),
+            writes: limiter(options.writes_max),
         }
     }
 }
 
-impl Gate {
+impl Limiter {
     /// Runs a call under a permit. The wait for the permit is not counted in its latency.
-    async fn pass<T>(
+    async fn run<T>(
         &self,
         operation: &'static str,
         call: impl Future<Output = Result<T, StoreError>>,
     ) -> Result<T, StoreError> {
         // Fails only if the semaphore is closed, which never happens.
-        let _place = self.places.acquire().await;
+        let _permit = self.permits.acquire().await;
         let started = Instant::now();
         let result = call.await;
         self.metrics
@@ -60,29 +60,29 @@ impl Gate {
 }
 
 #[async_trait]
-impl Store for Metered {
+impl Store for MeteredStore {
     async fn create(&self, key: &str) -> Result<Box<dyn ObjectWriter>, StoreError> {
-        let writer = self.writes.pass("create", self.store.create(key)).await?;
-        let gate = self.writes.clone();
-        Ok(Box::new(MeteredWriter { writer, gate }))
+        let writer = self.writes.run("create", self.store.create(key)).await?;
+        let limiter = self.writes.clone();
+        Ok(Box::new(MeteredWriter { writer, limiter }))
     }
 
     async fn put_if_absent(&self, key: &str, bytes: Bytes) -> Result<(), StoreError> {
         self.writes.metrics.sent_bytes.inc_by(bytes.len() as u64);
         self.writes
-            .pass("put", self.store.put_if_absent(key, bytes))
+            .run("put", self.store.put_if_absent(key, bytes))
             .await
     }
 
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
-        let bytes = self.reads.pass("read", self.store.read(key, range)).await?;
+        let bytes = self.reads.run("read", self.store.read(key, range)).await?;
         let metrics = &self.reads.metrics;
         metrics.received_bytes.inc_by(bytes.len() as u64);
         Ok(bytes)
     }
 
     async fn stat(&self, key: &str) -> Result<ObjectMeta, StoreError> {
-        self.reads.pass("stat", self.store.stat(key)).await
+        self.reads.run("stat", self.store.stat(key)).await
     }
 
     async fn list(
@@ -92,34 +92,34 @@ impl Store for Metered {
         limit: usize,
     ) -> Result<Vec<ListedObject>, StoreError> {
         self.reads
-            .pass("list", self.store.list(prefix, after, limit))
+            .run("list", self.store.list(prefix, after, limit))
             .await
     }
 
-    async fn folders(&self, prefix: &str) -> Result<Vec<String>, StoreError> {
-        self.reads.pass("list", self.store.folders(prefix)).await
+    async fn directories(&self, prefix: &str) -> Result<Vec<String>, StoreError> {
+        self.reads.run("list", self.store.directories(prefix)).await
     }
 
     async fn delete(&self, key: &str) -> Result<(), StoreError> {
-        self.writes.pass("delete", self.store.delete(key)).await
+        self.writes.run("delete", self.store.delete(key)).await
     }
 }
 
 struct MeteredWriter {
     writer: Box<dyn ObjectWriter>,
-    gate: Gate,
+    limiter: Limiter,
 }
 
 #[async_trait]
 impl ObjectWriter for MeteredWriter {
     async fn write(&mut self, bytes: Bytes) -> Result<(), StoreError> {
-        self.gate.metrics.sent_bytes.inc_by(bytes.len() as u64);
-        self.gate.pass("write", self.writer.write(bytes)).await
+        self.limiter.metrics.sent_bytes.inc_by(bytes.len() as u64);
+        self.limiter.run("write", self.writer.write(bytes)).await
     }
 
     async fn close(self: Box<Self>) -> Result<(), StoreError> {
-        let MeteredWriter { writer, gate } = *self;
-        gate.pass("close", writer.close()).await
+        let MeteredWriter { writer, limiter } = *self;
+        limiter.run("close", writer.close()).await
     }
 
     async fn abort(self: Box<Self>) {
@@ -137,36 +137,36 @@ mod tests {
 
     /// A mock store that records its peak concurrency.
     #[derive(Clone, Default)]
-    struct Busy {
+    struct CountingStore {
         reads: Arc<Load>,
         writes: Arc<Load>,
     }
 
     #[derive(Default)]
     struct Load {
-        now: AtomicUsize,
-        most: AtomicUsize,
+        current: AtomicUsize,
+        peak: AtomicUsize,
     }
 
     impl Load {
         /// Yields a few times, so that other admitted calls overlap with this one.
-        async fn call<T>(&self, answer: T) -> Result<T, StoreError> {
-            let now = self.now.fetch_add(1, Ordering::Relaxed) + 1;
-            self.most.fetch_max(now, Ordering::Relaxed);
+        async fn call<T>(&self, response: T) -> Result<T, StoreError> {
+            let now = self.current.fetch_add(1, Ordering::Relaxed) + 1;
+            self.peak.fetch_max(now, Ordering::Relaxed);
             for _ in 0..3 {
                 tokio::task::yield_now().await;
             }
-            self.now.fetch_sub(1, Ordering::Relaxed);
-            Ok(answer)
+            self.current.fetch_sub(1, Ordering::Relaxed);
+            Ok(response)
         }
 
-        fn most(&self) -> usize {
-            self.most.load(Ordering::Relaxed)
+        fn peak(&self) -> usize {
+            self.peak.load(Ordering::Relaxed)
         }
     }
 
     #[async_trait]
-    impl Store for Busy {
+    impl Store for CountingStore {
         async fn create(&self, _: &str) -> Result<Box<dyn ObjectWriter>, StoreError> {
             let writer: Box<dyn ObjectWriter> = Box::new(self.clone());
             self.writes.call(writer).await
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[async_trait]
-    impl ObjectWriter for Busy {
+    impl ObjectWriter for CountingStore {
         async fn write(&mut self, _: Bytes) -> Result<(), StoreError> {
             self.writes.call(()).await
         }
@@ -215,16 +215,20 @@ mod tests {
         async fn abort(self: Box<Self>) {}
     }
 
-    fn bounded(busy: &Busy, reads_max: usize, writes_max: usize) -> Metered {
+    fn bounded(counting: &CountingStore, reads_max: usize, writes_max: usize) -> MeteredStore {
         let options = StoreOptions {
             reads_max,
             writes_max,
             ..StoreOptions::default()
         };
-        Metered::new(Arc::new(busy.clone()), &options, &StoreMetrics::default())
+        MeteredStore::new(
+            Arc::new(counting.clone()),
+            &options,
+            &StoreMetrics::default(),
+        )
     }
 
-    async fn read_a_lot(store: &Metered) {
+    async fn run_many_reads(store: &MeteredStore) {
         join_all((0..10).map(async |_| {
             store.read("k", 0..1).await.unwrap();
             store.stat("k").await.unwrap();
@@ -233,7 +237,7 @@ mod tests {
         .await;
     }
 
-    async fn write_a_lot(store: &Metered) {
+    async fn run_many_writes(store: &MeteredStore) {
         join_all((0..10).map(async |_| {
             store.put_if_absent("k", Bytes::new()).await.unwrap();
             let mut writer = store.create("k").await.unwrap();
@@ -245,26 +249,26 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn no_more_runs_at_once_than_is_let_through() {
+    async fn concurrency_never_exceeds_the_limits() {
         for (reads_max, writes_max) in [(2, 3), (5, 1)] {
-            let busy = Busy::default();
-            let store = bounded(&busy, reads_max, writes_max);
-            tokio::join!(read_a_lot(&store), write_a_lot(&store));
+            let counting = CountingStore::default();
+            let store = bounded(&counting, reads_max, writes_max);
+            tokio::join!(run_many_reads(&store), run_many_writes(&store));
             assert_eq!(
-                (busy.reads.most(), busy.writes.most()),
+                (counting.reads.peak(), counting.writes.peak()),
                 (reads_max, writes_max)
             );
         }
     }
 
     #[tokio::test]
-    async fn writes_that_hang_hold_up_no_read() {
-        let busy = Busy::default();
-        let store = bounded(&busy, 1, 1);
-        let _place = store.writes.places.acquire().await.unwrap();
+    async fn hanging_writes_do_not_block_reads() {
+        let counting = CountingStore::default();
+        let store = bounded(&counting, 1, 1);
+        let _permit = store.writes.permits.acquire().await.unwrap();
         tokio::select! {
-            () = write_a_lot(&store) => panic!("no write permit was free"),
-            () = read_a_lot(&store) => {}
+            () = run_many_writes(&store) => panic!("no write permit was free"),
+            () = run_many_reads(&store) => {}
         }
     }
 }

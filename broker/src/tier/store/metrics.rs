@@ -47,36 +47,36 @@ impl Default for StoreMetrics {
 
 impl StoreMetrics {
     /// Registers the metrics in the broker's registry, whose prefix is `headwater`.
-    pub fn register(&self, ours: &mut Registry) {
-        ours.register(
+    pub fn register(&self, registry: &mut Registry) {
+        registry.register(
             "tier_requests",
             "Object store calls, by operation",
             self.requests.clone(),
         );
-        ours.register(
+        registry.register(
             "tier_request_errors",
             "Failed object store calls, by operation and reason; includes expected misses",
             self.errors.clone(),
         );
-        ours.register_with_unit(
+        registry.register_with_unit(
             "tier_request_duration",
             "Duration of an object store call including retries, by operation",
             Unit::Seconds,
             self.request_seconds.clone(),
         );
-        ours.register_with_unit(
+        registry.register_with_unit(
             "tier_sent",
             "Bytes sent to the object store",
             Unit::Bytes,
             self.sent_bytes.clone(),
         );
-        ours.register_with_unit(
+        registry.register_with_unit(
             "tier_received",
             "Bytes read from the object store",
             Unit::Bytes,
             self.received_bytes.clone(),
         );
-        ours.register(
+        registry.register(
             "tier_retries",
             "Retried object store requests",
             self.retries.clone(),

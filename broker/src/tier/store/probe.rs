@@ -70,7 +70,7 @@ async fn check(
 }
 
 /// Checks that the store supports multipart uploads, which every full segment needs.
-pub async fn probe_parts(store: &dyn Store, cluster: Uuid) -> Result<(), StoreError> {
+pub async fn probe_multipart(store: &dyn Store, cluster: Uuid) -> Result<(), StoreError> {
     let key = keys::clock(cluster, Uuid::new_v4());
     let mut writer = store.create(&key).await?;
     if let Err(error) = writer.write(Bytes::from(vec![0; PART_BYTES + 1])).await {

@@ -3,7 +3,7 @@
 use headwater_tier::store::{StoreError, StoreErrorKind};
 
 /// Formats an error as its cause, the remedy, and the store's own message.
-pub fn explained(error: &StoreError) -> String {
+pub fn with_remedy(error: &StoreError) -> String {
     let remedy = match error.kind {
         StoreErrorKind::Denied => {
             "the object store denies access; check the credentials, or the owner of the \

@@ -21,7 +21,7 @@ fn open_in(dir: &TempDir, url: &str) -> anyhow::Result<Arc<dyn Store>> {
 
 /// Asserts that a store with these credential files fails a call with `kind` and a detail
 /// containing `part`, without leaking a secret.
-async fn refused(url: &str, files: &[(&str, &str)], kind: StoreErrorKind, part: &str) {
+async fn assert_fails(url: &str, files: &[(&str, &str)], kind: StoreErrorKind, part: &str) {
     let dir = tempfile::tempdir().unwrap();
     for (name, value) in files {
         std::fs::write(dir.path().join(name), value).unwrap();
@@ -34,30 +34,30 @@ async fn refused(url: &str, files: &[(&str, &str)], kind: StoreErrorKind, part: 
     assert!(!error.detail.contains("hunter2"), "{error}");
 }
 
-async fn denied(url: &str, files: &[(&str, &str)], part: &str) {
-    refused(url, files, StoreErrorKind::Denied, part).await;
+async fn assert_denied(url: &str, files: &[(&str, &str)], part: &str) {
+    assert_fails(url, files, StoreErrorKind::Denied, part).await;
 }
 
 #[tokio::test]
-async fn a_directory_keeps_the_contract() {
+async fn the_file_store_passes_the_contract_suite() {
     let dir = tempfile::tempdir().unwrap();
-    let made = std::cell::Cell::new(0);
+    let stores = std::cell::Cell::new(0);
     suite::run(async || {
-        made.set(made.get() + 1);
-        let url = format!("fs://{}/{}", dir.path().display(), made.get());
+        stores.set(stores.get() + 1);
+        let url = format!("fs://{}/{}", dir.path().display(), stores.get());
         open_in(&dir, &url).unwrap()
     })
     .await;
 }
 
 #[tokio::test]
-async fn memory_keeps_the_contract() {
+async fn the_memory_store_passes_the_contract_suite() {
     let dir = tempfile::tempdir().unwrap();
     suite::run(async || open_in(&dir, "memory:").unwrap()).await;
 }
 
 #[tokio::test]
-async fn the_default_is_a_folder_of_the_data_directory() {
+async fn the_default_location_is_inside_the_data_directory() {
     let dir = tempfile::tempdir().unwrap();
     let store = open_in(&dir, "fs:").unwrap();
     store.put_if_absent("a/b", Bytes::from("x")).await.unwrap();
@@ -76,12 +76,12 @@ async fn the_default_is_a_folder_of_the_data_directory() {
 }
 
 #[test]
-fn a_tier_shares_the_disk_if_it_is_a_directory_of_the_same_file_system() {
+fn a_tier_shares_the_disk_if_it_is_on_the_same_file_system() {
     let dir = tempfile::tempdir().unwrap();
     let shares = |url: &str| shares_disk(url, dir.path());
     assert!(shares("fs:"), "a folder of the data directory");
-    let beside = tempfile::tempdir_in(dir.path()).unwrap();
-    assert!(shares(&format!("fs://{}", beside.path().display())));
+    let sibling = tempfile::tempdir_in(dir.path()).unwrap();
+    assert!(shares(&format!("fs://{}", sibling.path().display())));
     // A kernel file system that is not on any disk.
     assert!(!shares("fs:///proc"));
     let missing = dir.path().join("missing/tier");
@@ -91,7 +91,7 @@ fn a_tier_shares_the_disk_if_it_is_a_directory_of_the_same_file_system() {
 }
 
 #[test]
-fn other_brokers_do_not_reach_a_tier_in_the_data_directory() {
+fn a_tier_in_the_data_directory_is_private_to_its_broker() {
     let dir = Path::new("/data");
     for private in ["fs:", "fs:///data/tier", "memory:"] {
         assert!(is_private(private, dir), "{private}");
@@ -102,13 +102,13 @@ fn other_brokers_do_not_reach_a_tier_in_the_data_directory() {
 }
 
 #[tokio::test]
-async fn a_directory_that_cannot_be_made_is_told_by_its_name_until_it_can() {
+async fn a_directory_that_cannot_be_created_is_reported_until_it_can() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("file");
     std::fs::write(&file, "x").unwrap();
     let url = format!("fs://{}/tier", file.display());
-    let words = format!("cannot open the directory {}", file.display());
-    refused(&url, &[], StoreErrorKind::NoStore, &words).await;
+    let expected = format!("cannot open the directory {}", file.display());
+    assert_fails(&url, &[], StoreErrorKind::NoStore, &expected).await;
     let options = StoreOptions {
         credentials_interval: Duration::ZERO,
         ..StoreOptions::default()
@@ -120,12 +120,12 @@ async fn a_directory_that_cannot_be_made_is_told_by_its_name_until_it_can() {
 }
 
 #[tokio::test]
-async fn credentials_that_are_missing_or_unreadable_deny_every_call_and_name_the_files_to_write() {
+async fn missing_or_unreadable_credentials_deny_every_call_and_name_the_required_files() {
     let id = ("access_key_id", "hunter2");
     let s3 = "s3://b/p?region=r&endpoint=http://127.0.0.1:1";
-    denied(s3, &[], "files needed: access_key_id, secret_access_key").await;
-    denied(s3, &[id], "holds no secret_access_key").await;
-    denied(
+    assert_denied(s3, &[], "files needed: access_key_id, secret_access_key").await;
+    assert_denied(s3, &[id], "holds no secret_access_key").await;
+    assert_denied(
         s3,
         &[id, ("secret_access_key", "\n")],
         "holds no secret_access_key",
@@ -133,16 +133,16 @@ async fn credentials_that_are_missing_or_unreadable_deny_every_call_and_name_the
     .await;
 
     let gcs = "gcs://b/p?endpoint=http://127.0.0.1:1";
-    denied(gcs, &[], "holds no credential.json").await;
-    denied(gcs, &[("credential.json", "hunter2")], "is not JSON").await;
-    denied(gcs, &[("credential.json", "{}")], "service account").await;
+    assert_denied(gcs, &[], "holds no credential.json").await;
+    assert_denied(gcs, &[("credential.json", "hunter2")], "is not JSON").await;
+    assert_denied(gcs, &[("credential.json", "{}")], "service account").await;
 
     let azblob = "azblob://c/p?account=a&endpoint=http://127.0.0.1:1";
-    denied(azblob, &[], "holds no account_key").await;
-    denied(azblob, &[("account_key", "hunter2!")], "account key").await;
+    assert_denied(azblob, &[], "holds no account_key").await;
+    assert_denied(azblob, &[("account_key", "hunter2!")], "account key").await;
     let key = [("account_key", "aHVudGVyMg==")];
     let kind = StoreErrorKind::NoStore;
-    refused("azblob://c/p", &key, kind, "?account=").await;
+    assert_fails("azblob://c/p", &key, kind, "?account=").await;
 }
 
 #[tokio::test]
@@ -181,10 +181,10 @@ async fn calls_bytes_and_errors_are_counted() {
 }
 
 /// A store that overwrites existing keys.
-struct Careless(Arc<dyn Store>);
+struct OverwritingStore(Arc<dyn Store>);
 
 #[async_trait::async_trait]
-impl Store for Careless {
+impl Store for OverwritingStore {
     async fn create(
         &self,
         key: &str,
@@ -227,9 +227,9 @@ impl Store for Careless {
 }
 
 #[tokio::test]
-async fn a_store_that_takes_a_key_twice_is_refused_and_the_probe_is_taken_away() {
+async fn a_store_that_overwrites_is_rejected_and_the_probe_object_is_deleted() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Careless(open_in(&dir, "memory:").unwrap());
+    let store = OverwritingStore(open_in(&dir, "memory:").unwrap());
     let error = probe(&store, Uuid::nil()).await.unwrap_err();
     assert!(error.is_permanent(), "{error}");
     assert!(error.detail.contains("ignores If-None-Match"), "{error}");
@@ -237,7 +237,7 @@ async fn a_store_that_takes_a_key_twice_is_refused_and_the_probe_is_taken_away()
 }
 
 #[tokio::test]
-async fn a_directory_without_hard_links_is_refused_with_the_reason() {
+async fn a_directory_without_hard_links_is_rejected_with_the_reason() {
     const EPERM: i32 = 1;
     let disk = SimDisk::new(1);
     let host = Arc::new(InlineHost::new(|_| None));
@@ -245,17 +245,17 @@ async fn a_directory_without_hard_links_is_refused_with_the_reason() {
     disk.inject(sim::Fault::once(sim::SimOp::Link).with_errno(EPERM));
     let error = probe(&store, Uuid::nil()).await.unwrap_err();
     assert!(error.is_permanent(), "{error}");
-    let error = explained(&error);
+    let error = with_remedy(&error);
     assert!(error.contains("does not support hard links"), "{error}");
     assert!(!error.contains("credentials"), "{error}");
     probe(&store, Uuid::nil()).await.unwrap();
 }
 
 /// A store whose reads hang.
-struct Silent(Arc<dyn Store>);
+struct HangingStore(Arc<dyn Store>);
 
 #[async_trait::async_trait]
-impl Store for Silent {
+impl Store for HangingStore {
     async fn create(
         &self,
         key: &str,
@@ -285,20 +285,24 @@ impl Store for Silent {
 }
 
 #[tokio::test]
-async fn the_probe_of_a_broker_that_was_stopped_is_where_sweeps_clean() {
+async fn an_interrupted_probe_leaves_its_object_under_a_garbage_collected_prefix() {
     let dir = tempfile::tempdir().unwrap();
-    let store = Silent(open_in(&dir, "memory:").unwrap());
+    let store = HangingStore(open_in(&dir, "memory:").unwrap());
     let cluster = Uuid::from_u128(7);
     let stopped = tokio::time::timeout(Duration::from_millis(50), probe(&store, cluster)).await;
     assert!(stopped.is_err());
-    let left = store.list("", None, 10).await.unwrap();
-    assert_eq!(left.len(), 1);
-    let place = headwater_tier::keys::clock_prefix(cluster);
-    assert!(left[0].key.starts_with(&place), "{}", left[0].key);
+    let leftovers = store.list("", None, 10).await.unwrap();
+    assert_eq!(leftovers.len(), 1);
+    let prefix = headwater_tier::keys::clock_prefix(cluster);
+    assert!(
+        leftovers[0].key.starts_with(&prefix),
+        "{}",
+        leftovers[0].key
+    );
 }
 
 #[tokio::test]
-async fn a_store_that_is_not_there_is_told_with_what_to_check() {
+async fn an_unreachable_store_is_reported_with_a_remedy() {
     let dir = tempfile::tempdir().unwrap();
     for (name, value) in [
         ("access_key_id", "hunter2"),
@@ -322,7 +326,7 @@ async fn a_store_that_is_not_there_is_told_with_what_to_check() {
     let store = open(&url, Some(dir.path()), Path::new("."), &options, &metrics).unwrap();
     let error = store.stat("k").await.unwrap_err();
     assert_eq!(error.kind, StoreErrorKind::Unavailable, "{error}");
-    let error = explained(&probe(&*store, Uuid::nil()).await.unwrap_err());
+    let error = with_remedy(&probe(&*store, Uuid::nil()).await.unwrap_err());
     assert!(error.contains("check the endpoint in tier.url"), "{error}");
     assert!(!error.contains("hunter2"), "{error}");
     assert!(1 <= metrics.retries.get());

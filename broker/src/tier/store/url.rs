@@ -46,9 +46,9 @@ impl StoreUrl {
     /// Parses the setting. Errors contain the setting's name, the redacted value and the allowed
     /// forms.
     pub(super) fn parse(url: &str) -> anyhow::Result<StoreUrl> {
-        let given = redacted(url);
+        let redacted_url = redacted(url);
         let Some((scheme, rest)) = url.split_once(':') else {
-            bail!("tier.url: {given} names no kind of store; write one of {FORMS}");
+            bail!("tier.url: {redacted_url} names no kind of store; write one of {FORMS}");
         };
         match (scheme, rest) {
             ("fs", "") => Ok(StoreUrl::Fs { dir: None }),
@@ -60,24 +60,29 @@ impl StoreUrl {
                     None if path.starts_with('~') => path,
                     None => "",
                 };
-                let dir = expand_home(path).map_err(|why| anyhow!("tier.url: {given} {why}"))?;
+                let dir = expand_home(path)
+                    .map_err(|reason| anyhow!("tier.url: {redacted_url} {reason}"))?;
                 ensure!(
                     dir.is_absolute() && !path.contains(['?', '#']),
-                    "tier.url: {given} is not an absolute path; write fs:///PATH, or fs: for \
+                    "tier.url: {redacted_url} is not an absolute path; write fs:///PATH, or fs: for \
                      the tier directory inside the data directory"
                 );
                 Ok(StoreUrl::Fs { dir: Some(dir) })
             }
-            ("s3" | "gcs" | "azblob", _) => Parts::parse(&given, scheme, url)?.into_url(scheme),
-            ("memory", _) => bail!("tier.url: {given} has text after memory:; write memory:"),
-            _ => bail!("tier.url: {given} has an unknown scheme; write one of {FORMS}"),
+            ("s3" | "gcs" | "azblob", _) => {
+                UrlParts::parse(&redacted_url, scheme, url)?.into_url(scheme)
+            }
+            ("memory", _) => {
+                bail!("tier.url: {redacted_url} has text after memory:; write memory:")
+            }
+            _ => bail!("tier.url: {redacted_url} has an unknown scheme; write one of {FORMS}"),
         }
     }
 }
 
 /// The components of a cloud store URL.
 #[derive(Default)]
-struct Parts {
+struct UrlParts {
     bucket: String,
     prefix: String,
     region: Option<String>,
@@ -85,13 +90,13 @@ struct Parts {
     account: Option<String>,
 }
 
-impl Parts {
-    fn parse(given: &str, scheme: &str, text: &str) -> anyhow::Result<Parts> {
+impl UrlParts {
+    fn parse(redacted_url: &str, scheme: &str, text: &str) -> anyhow::Result<UrlParts> {
         // Checked on the text, because a secret key with a slash does not parse as a password.
         let location = text.split_once('?').map_or(text, |(location, _)| location);
         ensure!(
             !location.contains('@') && location.matches(':').count() == 1,
-            "tier.url: {given} contains a user, a password or a port; put credentials in files \
+            "tier.url: {redacted_url} contains a user, a password or a port; put credentials in files \
              in tier.credentials_dir, and a server in ?endpoint="
         );
         let url = Url::parse(text).ok();
@@ -101,7 +106,7 @@ impl Parts {
             .filter(|bucket| !bucket.is_empty() && bucket.bytes().all(is_plain));
         let (Some(url), Some(bucket)) = (&url, bucket) else {
             bail!(
-                "tier.url: {given} names no bucket of letters, digits, '-', '_' and '.'; write {scheme}://BUCKET/PREFIX"
+                "tier.url: {redacted_url} names no bucket of letters, digits, '-', '_' and '.'; write {scheme}://BUCKET/PREFIX"
             );
         };
         let prefix = url.path().trim_matches('/');
@@ -112,49 +117,57 @@ impl Parts {
             is_verbatim
                 && prefix.len() <= PREFIX_BYTES_MAX
                 && (prefix.is_empty() || prefix.split('/').all(is_name)),
-            "tier.url: the prefix of {given} must be at most {PREFIX_BYTES_MAX} letters, \
+            "tier.url: the prefix of {redacted_url} must be at most {PREFIX_BYTES_MAX} letters, \
              digits, '-', '_' and '.', in segments separated by '/'"
         );
         ensure!(
             url.fragment().is_none(),
-            "tier.url: {given} has a fragment; remove '#' and the text after it"
+            "tier.url: {redacted_url} has a fragment; remove '#' and the text after it"
         );
-        let mut parts = Parts {
+        let mut parts = UrlParts {
             bucket: bucket.to_owned(),
             prefix: prefix.to_owned(),
-            ..Parts::default()
+            ..UrlParts::default()
         };
         for (name, value) in query_pairs(url.query().unwrap_or_default()) {
-            parts.take(given, scheme, &name, value)?;
+            parts.set_parameter(redacted_url, scheme, &name, value)?;
         }
         Ok(parts)
     }
 
-    fn take(&mut self, given: &str, scheme: &str, name: &str, value: String) -> anyhow::Result<()> {
+    fn set_parameter(
+        &mut self,
+        redacted_url: &str,
+        scheme: &str,
+        name: &str,
+        value: String,
+    ) -> anyhow::Result<()> {
         let allowed = parameters(scheme);
         ensure!(
             allowed.contains(&name),
-            "tier.url: {given} has a parameter that {scheme} does not take; it takes {}; credentials go into files in \
+            "tier.url: {redacted_url} has a parameter that {scheme} does not take; it takes {}; credentials go into files in \
              tier.credentials_dir",
             allowed.join(", ")
         );
         ensure!(
             !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_graphic()),
-            "tier.url: {name} of {given} has no valid value; write {name}=..."
+            "tier.url: {name} of {redacted_url} has no valid value; write {name}=..."
         );
         if name == "endpoint" {
-            let place = ["http://", "https://"]
+            let location = ["http://", "https://"]
                 .iter()
                 .find_map(|scheme| value.strip_prefix(scheme));
             ensure!(
-                place.is_some_and(|place| !place.is_empty() && !place.contains(['@', '?', '#'])),
-                "tier.url: endpoint of {given} is not an address; write http://HOST:PORT or https://HOST:PORT, without \
+                location.is_some_and(
+                    |location| !location.is_empty() && !location.contains(['@', '?', '#'])
+                ),
+                "tier.url: endpoint of {redacted_url} is not an address; write http://HOST:PORT or https://HOST:PORT, without \
                  user and password"
             );
         } else {
             ensure!(
                 value.bytes().all(is_plain),
-                "tier.url: {name} of {given} may only contain letters, digits, '-', '_' and '.'"
+                "tier.url: {name} of {redacted_url} may only contain letters, digits, '-', '_' and '.'"
             );
         }
         let field = match name {
@@ -164,13 +177,13 @@ impl Parts {
         };
         ensure!(
             field.replace(value).is_none(),
-            "tier.url: {name} is given twice in {given}"
+            "tier.url: {name} is given twice in {redacted_url}"
         );
         Ok(())
     }
 
     fn into_url(self, scheme: &str) -> anyhow::Result<StoreUrl> {
-        let Parts {
+        let UrlParts {
             bucket,
             prefix,
             region,
@@ -223,20 +236,20 @@ fn query_pairs(query: &str) -> Vec<(String, String)> {
 /// which could be credentials.
 pub fn redacted(url: &str) -> String {
     let (scheme, rest) = url.split_once(':').unwrap_or((url, ""));
-    let (place, query) = match rest.split_once('?') {
-        Some((place, query)) => (place, Some(query)),
+    let (location, query) = match rest.split_once('?') {
+        Some((location, query)) => (location, Some(query)),
         None => (rest, None),
     };
     // A password may contain `?`.
-    if place.contains(':')
-        && !place.contains('@')
+    if location.contains(':')
+        && !location.contains('@')
         && let Some((_, host)) = query.and_then(|query| query.rsplit_once('@'))
     {
         return redacted(&format!("{scheme}://***@{host}"));
     }
-    let mut shown = format!("{scheme}:{}", without_user(place));
+    let mut result = format!("{scheme}:{}", without_user(location));
     if !url.contains(':') {
-        shown = scheme.to_owned();
+        result = scheme.to_owned();
     }
     for (at, pair) in query.iter().flat_map(|query| query.split('&')).enumerate() {
         let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
@@ -250,15 +263,15 @@ pub fn redacted(url: &str) -> String {
             _ => "***".to_owned(),
         };
         let sign = if at == 0 { '?' } else { '&' };
-        shown.push_str(&format!("{sign}{name}={value}"));
+        result.push_str(&format!("{sign}{name}={value}"));
     }
-    shown
+    result
 }
 
 /// Masks everything before the last `@` in `//user:password@host/path`.
-fn without_user(place: &str) -> String {
-    match place.rsplit_once('@') {
-        None => place.to_owned(),
+fn without_user(location: &str) -> String {
+    match location.rsplit_once('@') {
+        None => location.to_owned(),
         Some((before, after)) => {
             let (scheme, _) = before.split_once("//").unwrap_or(("", before));
             format!("{scheme}//***@{after}")
@@ -270,7 +283,7 @@ fn without_user(place: &str) -> String {
 mod tests {
     use super::*;
 
-    fn refused(url: &str, part: &str) {
+    fn assert_rejected(url: &str, part: &str) {
         let error = StoreUrl::parse(url).unwrap_err().to_string();
         assert!(error.starts_with("tier.url: "), "{error}");
         assert!(error.contains(part), "{url}: {error}");
@@ -278,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn each_form_is_read() {
+    fn each_form_is_parsed() {
         let parse = |url| StoreUrl::parse(url).unwrap();
         assert_eq!(parse("fs:"), StoreUrl::Fs { dir: None });
         let dir = Some(PathBuf::from("/mnt/tier"));
@@ -364,18 +377,18 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_store_is_refused_with_the_forms_there_are() {
-        refused("", "names no kind of store");
-        refused("/var/tier", "names no kind of store");
-        refused("ftp://host/x", "s3://BUCKET/PREFIX");
-        refused("s3:bucket", "names no bucket");
-        refused("s3://", "names no bucket");
-        refused("s3:///prefix", "names no bucket");
-        refused("fs:relative", "fs:///PATH");
-        refused("fs://relative", "fs:///PATH");
-        refused("memory:x", "write memory:");
-        refused("s3://b/a//b", "prefix");
-        refused("s3://b/../b", "prefix");
+    fn an_invalid_url_is_rejected_with_the_valid_forms() {
+        assert_rejected("", "names no kind of store");
+        assert_rejected("/var/tier", "names no kind of store");
+        assert_rejected("ftp://host/x", "s3://BUCKET/PREFIX");
+        assert_rejected("s3:bucket", "names no bucket");
+        assert_rejected("s3://", "names no bucket");
+        assert_rejected("s3:///prefix", "names no bucket");
+        assert_rejected("fs:relative", "fs:///PATH");
+        assert_rejected("fs://relative", "fs:///PATH");
+        assert_rejected("memory:x", "write memory:");
+        assert_rejected("s3://b/a//b", "prefix");
+        assert_rejected("s3://b/../b", "prefix");
         for prefix in [
             "a/./b",
             "a/%2e%2e/b",
@@ -386,25 +399,25 @@ mod tests {
             "a#b",
             "a\n",
         ] {
-            refused(&format!("s3://b/{prefix}"), "prefix");
+            assert_rejected(&format!("s3://b/{prefix}"), "prefix");
         }
-        refused("S3://b", "unknown scheme");
+        assert_rejected("S3://b", "unknown scheme");
         let longest = format!("s3://b/{}", "p".repeat(PREFIX_BYTES_MAX));
         StoreUrl::parse(&longest).unwrap();
-        refused(&format!("{longest}p"), "at most 256 letters");
-        refused("s3://b/?region=", "region=...");
-        refused("s3://b/?region=%ff", "region=...");
-        refused("s3://b/?region=%zz", "more than letters");
-        refused("s3://b/?region=a#b", "fragment");
-        refused("s3://b/?region=a&region=b", "given twice");
-        refused("s3://b/?endpoint=host:9000", "write http://HOST:PORT");
-        refused("gcs://b/?region=x", "it takes endpoint");
-        refused("azblob://b/?region=x", "it takes account, endpoint");
+        assert_rejected(&format!("{longest}p"), "at most 256 letters");
+        assert_rejected("s3://b/?region=", "region=...");
+        assert_rejected("s3://b/?region=%ff", "region=...");
+        assert_rejected("s3://b/?region=%zz", "more than letters");
+        assert_rejected("s3://b/?region=a#b", "fragment");
+        assert_rejected("s3://b/?region=a&region=b", "given twice");
+        assert_rejected("s3://b/?endpoint=host:9000", "write http://HOST:PORT");
+        assert_rejected("gcs://b/?region=x", "it takes endpoint");
+        assert_rejected("azblob://b/?region=x", "it takes account, endpoint");
     }
 
     #[test]
-    fn credentials_are_refused_and_never_repeated() {
-        refused("s3://user:hunter2@bucket/p", "tier.credentials_dir");
+    fn credentials_are_rejected_and_never_echoed() {
+        assert_rejected("s3://user:hunter2@bucket/p", "tier.credentials_dir");
         for password in [
             "a/hunter2",
             "hunter2/a",
@@ -412,22 +425,22 @@ mod tests {
             "hunter2?a",
             "a?hunter2",
         ] {
-            refused(&format!("s3://user:{password}@b"), "tier.credentials_dir");
+            assert_rejected(&format!("s3://user:{password}@b"), "tier.credentials_dir");
         }
-        refused("s3://b?access_key_id=hunter2", "tier.credentials_dir");
-        refused(
+        assert_rejected("s3://b?access_key_id=hunter2", "tier.credentials_dir");
+        assert_rejected(
             "s3://b?endpoint=http://user:hunter2@host",
             "without user and password",
         );
-        refused(
+        assert_rejected(
             "s3://b?endpoint=http://host/?sig=hunter2",
             "without user and password",
         );
-        refused("s4://b?secret=hunter2", "unknown scheme");
+        assert_rejected("s4://b?secret=hunter2", "unknown scheme");
     }
 
     #[test]
-    fn a_url_for_people_keeps_the_place_and_no_secret() {
+    fn a_redacted_url_keeps_the_location_and_no_secret() {
         let same = "s3://bucket/p?region=r&endpoint=http://127.0.0.1:9000";
         assert_eq!(redacted(same), same);
         for same in ["fs:", "fs:///mnt/tier", "memory:", "nonsense", ""] {

@@ -52,10 +52,10 @@ fn with_config(
 
 pub(super) async fn create(kafka: &mut Client, topic: CreatableTopic) -> Option<Code> {
     let request = CreateTopicsRequest::default().with_topics(vec![topic]);
-    Code::try_from_code(kafka.ask(7, &request).await.topics[0].error_code)
+    Code::try_from_code(kafka.call(7, &request).await.topics[0].error_code)
 }
 
-pub(super) fn growth(
+pub(super) fn partition_increase(
     name: &str,
     count: i32,
     assignments: Option<&[&[i32]]>,
@@ -70,7 +70,7 @@ pub(super) fn growth(
 
 pub(super) async fn grow(kafka: &mut Client, topic: CreatePartitionsTopic) -> Option<Code> {
     let request = CreatePartitionsRequest::default().with_topics(vec![topic]);
-    Code::try_from_code(kafka.ask(3, &request).await.results[0].error_code)
+    Code::try_from_code(kafka.call(3, &request).await.results[0].error_code)
 }
 
 #[tokio::test]
@@ -119,7 +119,7 @@ async fn a_new_topic_gets_the_first_error_in_kafkas_order() {
         for validate_only in [true, false] {
             let request = CreateTopicsRequest::default().with_topics(vec![topic.clone()]);
             let response = kafka
-                .ask(7, &request.with_validate_only(validate_only))
+                .call(7, &request.with_validate_only(validate_only))
                 .await;
             assert_eq!(response.topics[0].error_code, code.code(), "{topic:?}");
         }
@@ -131,18 +131,19 @@ async fn a_new_topic_gets_the_first_error_in_kafkas_order() {
 }
 
 #[tokio::test]
-async fn a_repeated_topic_gets_one_error_and_stays_as_it_is() {
+async fn a_repeated_topic_gets_one_error_and_is_unchanged() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     let invalid = Code::InvalidRequest.code();
     let request = CreateTopicsRequest::default().with_topics(vec![new_topic("new"); 2]);
-    let created = kafka.ask(7, &request).await.topics;
+    let created = kafka.call(7, &request).await.topics;
     assert_eq!((created.len(), created[0].error_code), (1, invalid));
-    let request = CreatePartitionsRequest::default().with_topics(vec![growth("t", 2, None); 2]);
-    let grown = kafka.ask(3, &request).await.results;
+    let request =
+        CreatePartitionsRequest::default().with_topics(vec![partition_increase("t", 2, None); 2]);
+    let grown = kafka.call(3, &request).await.results;
     assert_eq!((grown.len(), grown[0].error_code), (1, invalid));
     let request = DeleteTopicsRequest::default().with_topic_names(vec![topic_name("t"); 2]);
-    let deleted = kafka.ask(5, &request).await.responses;
+    let deleted = kafka.call(5, &request).await.responses;
     assert_eq!((deleted.len(), deleted[0].error_code), (1, invalid));
     let all = metadata(&mut kafka, None).await.topics;
     assert_eq!((all.len(), all[0].partitions.len()), (1, 1));
@@ -153,21 +154,27 @@ async fn added_partitions_need_one_valid_assignment_each() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     for (topic, code) in [
-        (growth("a b", 2, None), Some(Code::UnknownTopicOrPartition)),
-        (growth("t", 1, Some(&[&[]])), Some(Code::InvalidPartitions)),
         (
-            growth("t", 2, Some(&[])),
+            partition_increase("a b", 2, None),
+            Some(Code::UnknownTopicOrPartition),
+        ),
+        (
+            partition_increase("t", 1, Some(&[&[]])),
+            Some(Code::InvalidPartitions),
+        ),
+        (
+            partition_increase("t", 2, Some(&[])),
             Some(Code::InvalidReplicaAssignment),
         ),
         (
-            growth("t", 3, Some(&[&[1]])),
+            partition_increase("t", 3, Some(&[&[1]])),
             Some(Code::InvalidReplicaAssignment),
         ),
         (
-            growth("t", 2, Some(&[&[2]])),
+            partition_increase("t", 2, Some(&[&[2]])),
             Some(Code::InvalidReplicaAssignment),
         ),
-        (growth("t", 2, Some(&[&[1]])), None),
+        (partition_increase("t", 2, Some(&[&[1]])), None),
     ] {
         assert_eq!(grow(&mut kafka, topic.clone()).await, code, "{topic:?}");
     }
@@ -196,7 +203,7 @@ async fn a_topic_is_deleted_by_either_its_name_or_its_id() {
         };
         let request =
             DeleteTopicsRequest::default().with_topics(entries.iter().map(state).collect());
-        let responses = kafka.ask(6, &request).await.responses;
+        let responses = kafka.call(6, &request).await.responses;
         let results = responses.iter().map(|it| {
             (
                 it.name.as_ref().map(|name| name.as_str()),
@@ -211,7 +218,7 @@ async fn a_topic_is_deleted_by_either_its_name_or_its_id() {
 #[tokio::test]
 async fn records_of_a_compacted_topic_are_not_deleted() {
     let (mut harness, mut kafka) = start(&[]).await;
-    for (name, policy, code, left) in [
+    for (name, policy, code, remaining) in [
         ("state", "compact", Code::PolicyViolation.code(), 1),
         ("window", "compact,delete", 0, 0),
     ] {
@@ -225,11 +232,11 @@ async fn records_of_a_compacted_topic_are_not_deleted() {
             .with_name(topic_name(name))
             .with_partitions(partitions.into());
         let response = kafka
-            .ask(2, &DeleteRecordsRequest::default().with_topics(vec![topic]))
+            .call(2, &DeleteRecordsRequest::default().with_topics(vec![topic]))
             .await;
         let codes = response.topics[0].partitions.iter().map(|it| it.error_code);
         assert_eq!(codes.collect::<Vec<_>>(), [code]);
-        assert_eq!(harness.values(name, 0).await.len(), left);
+        assert_eq!(harness.values(name, 0).await.len(), remaining);
     }
 }
 
@@ -242,14 +249,14 @@ async fn the_cluster_reports_its_id_racks_and_authorized_operations() {
         .with_topics(Some(vec![topic]))
         .with_include_cluster_authorized_operations(true)
         .with_include_topic_authorized_operations(true);
-    let metadata = kafka.ask(10, &request).await;
+    let metadata = kafka.call(10, &request).await;
     assert_eq!(metadata.brokers[0].rack.as_deref(), Some("zone-1"));
     assert_eq!(metadata.cluster_authorized_operations, 8096);
     assert_eq!(metadata.topics[0].topic_authorized_operations, 3576);
 
     let request =
         DescribeClusterRequest::default().with_include_cluster_authorized_operations(true);
-    let cluster = kafka.ask(2, &request).await;
+    let cluster = kafka.call(2, &request).await;
     assert_eq!(cluster.brokers[0].rack.as_deref(), Some("zone-1"));
     assert_eq!(cluster.cluster_authorized_operations, 8096);
     assert_eq!(metadata.cluster_id.as_ref(), Some(&cluster.cluster_id));
@@ -263,7 +270,7 @@ async fn the_cluster_reports_its_id_racks_and_authorized_operations() {
         (0, Code::UnsupportedEndpointType),
     ] {
         let request = request.clone().with_endpoint_type(endpoint_type);
-        assert_eq!(kafka.ask(1, &request).await.error_code, code.code());
+        assert_eq!(kafka.call(1, &request).await.error_code, code.code());
     }
 }
 
@@ -296,9 +303,9 @@ async fn the_acl_apis_report_that_security_is_disabled() {
     let delete = DeleteAclsRequest::default().with_filters(vec![DeleteAclsFilter::default()]);
     for version in 1..=3 {
         let codes = [
-            kafka.ask(version, &describe).await.error_code,
-            kafka.ask(version, &create).await.results[0].error_code,
-            kafka.ask(version, &delete).await.filter_results[0].error_code,
+            kafka.call(version, &describe).await.error_code,
+            kafka.call(version, &create).await.results[0].error_code,
+            kafka.call(version, &delete).await.filter_results[0].error_code,
         ];
         assert_eq!(codes, [Code::SecurityDisabled.code(); 3]);
     }
@@ -317,7 +324,7 @@ async fn a_topic_that_a_client_expects_to_be_created_has_a_finding_until_it_exis
     let topic = MetadataRequestTopic::default().with_name(Some(topic_name("only-looked-up")));
     let lookup = MetadataRequest::default().with_topics(Some(vec![topic]));
     kafka
-        .ask(12, &lookup.with_allow_auto_topic_creation(false))
+        .call(12, &lookup.with_allow_auto_topic_creation(false))
         .await;
     for _ in 0..2 {
         metadata(&mut kafka, Some(&["orders", "a b", "__consumer_offsets"])).await;

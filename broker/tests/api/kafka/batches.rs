@@ -5,7 +5,7 @@ use headwater_record::Batch;
 use kafka_protocol::messages::ProduceRequest;
 use kafka_protocol::messages::produce_request::{PartitionProduceData, TopicProduceData};
 
-use super::raw::{GZIP, LZ4, Raw, SNAPPY, TIME_MS, ZSTD, record, record_with, varint};
+use super::raw::{GZIP, LZ4, RawBatch, SNAPPY, TIME_MS, ZSTD, record, record_with, varint};
 use super::*;
 use crate::produce::stream;
 use crate::{earliest, reason};
@@ -35,15 +35,15 @@ fn zeros(codec: Compression, bytes: usize) -> Batch {
     builder.build().unwrap()
 }
 
-fn malformed() -> Vec<(String, Raw, i16)> {
-    let one = Raw::of(&[record(0, 0)]);
-    let two = Raw::of(&[record(0, 0), record(1, 0)]);
-    let headers = |bytes: &[u8]| Raw::of(&[record_with(0, 0, b"v", bytes)]);
+fn malformed() -> Vec<(String, RawBatch, i16)> {
+    let one = RawBatch::of(&[record(0, 0)]);
+    let two = RawBatch::of(&[record(0, 0), record(1, 0)]);
+    let headers = |bytes: &[u8]| RawBatch::of(&[record_with(0, 0, b"v", bytes)]);
     let invalid = [
         ("count too high", one.clone().with(|it| it.count = 3)),
         ("count too low", two.with(|it| it.count = 1)),
-        ("count 0", Raw::of(&[])),
-        ("no records", Raw::of(&[]).with(|it| it.count = 1)),
+        ("count 0", RawBatch::of(&[])),
+        ("no records", RawBatch::of(&[]).with(|it| it.count = 1)),
         ("trailing byte", one.clone().with(|it| it.payload.push(1))),
         ("byte after the headers", headers(&[0, 1])),
         ("negative header count", headers(&varint(-1))),
@@ -70,11 +70,11 @@ fn malformed() -> Vec<(String, Raw, i16)> {
     );
     add(
         "overflow",
-        Raw::of(&[record(0, i64::MAX)]),
+        RawBatch::of(&[record(0, i64::MAX)]),
         INVALID_TIMESTAMP,
     );
     for deltas in [[0, 0], [0, 5], [-1, 0]] {
-        let raw = Raw::of(&deltas.map(|delta| record(delta, 0)));
+        let raw = RawBatch::of(&deltas.map(|delta| record(delta, 0)));
         add(
             "zstd, offset deltas",
             raw.clone().zstd(),
@@ -115,7 +115,7 @@ async fn produce_grpc(harness: &mut Harness, batch: Bytes) -> Result<(i64, bool)
     let request = message!(ProduceRequest {
         topic: "t",
         partition: 0,
-        batch: batch
+        batch
     });
     let response = harness.producer.produce(request).await;
     let ack = response
@@ -140,15 +140,15 @@ async fn malformed_batches_are_rejected_on_both_protocols() {
         let acks = stream(&mut harness, vec![streamed]).await;
         assert_eq!(acks, [(0, Err(invalid.clone()))], "{name}");
     }
-    let sound = Raw::of(&[record(0, 0)]).zstd().bytes();
-    assert_eq!(produce(&mut kafka, "t", &[sound]).await, [(0, 0)]);
+    let valid = RawBatch::of(&[record(0, 0)]).zstd().bytes();
+    assert_eq!(produce(&mut kafka, "t", &[valid]).await, [(0, 0)]);
 }
 
 #[tokio::test]
 async fn kafka_clients_need_base_offset_0_and_version_7_for_zstd() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
-    let one = Raw::of(&[record(0, 0)]);
+    let one = RawBatch::of(&[record(0, 0)]);
     let stamped = one.clone().with(|it| it.base_offset = 5).bytes();
     assert_eq!(
         produce(&mut kafka, "t", &[stamped]).await,
@@ -161,7 +161,7 @@ async fn kafka_clients_need_base_offset_0_and_version_7_for_zstd() {
         .with_acks(-1)
         .with_topic_data(topics);
     for (version, code) in [(6, UNSUPPORTED_COMPRESSION_TYPE), (7, 0)] {
-        let response = kafka.ask(version, &request).await;
+        let response = kafka.call(version, &request).await;
         assert_eq!(
             response.responses[0].partition_responses[0].error_code,
             code
@@ -173,7 +173,7 @@ async fn kafka_clients_need_base_offset_0_and_version_7_for_zstd() {
 async fn the_maximum_timestamp_is_corrected_and_the_records_stay_as_sent() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
-    let plain = Raw::of(&[record(0, 0), record(1, 9), record(2, 3)]);
+    let plain = RawBatch::of(&[record(0, 0), record(1, 9), record(2, 3)]);
     for max_ms in [-1, TIME_MS + 3, i64::MAX] {
         for raw in [plain.clone(), plain.clone().zstd()] {
             let sent = raw.clone().with(|it| it.max_ms = max_ms).bytes();
@@ -189,12 +189,12 @@ async fn the_maximum_timestamp_is_corrected_and_the_records_stay_as_sent() {
 }
 
 #[tokio::test]
-async fn a_record_too_far_ahead_cannot_hide_behind_its_header() {
+async fn a_future_timestamp_cannot_be_hidden_by_the_batch_header() {
     const CENTURY_MS: i64 = 100 * 365 * 86_400_000;
     const APPEND_TIME: u16 = 1 << 3;
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
-    let plain = Raw::of(&[record(0, 0), record(1, CENTURY_MS)]);
+    let plain = RawBatch::of(&[record(0, 0), record(1, CENTURY_MS)]);
     for raw in [plain.clone(), plain.zstd()] {
         let flagged = raw.clone().with(|it| it.attributes |= APPEND_TIME);
         let stored = produce(&mut kafka, "t", &[raw.bytes(), flagged.bytes()]).await;
@@ -209,7 +209,7 @@ async fn a_header_name_that_is_not_utf8_is_accepted_and_read() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     let header = [varint(1), varint(1), vec![0xff], varint(-1)].concat();
-    let sent = Raw::of(&[record_with(0, 0, b"v", &header)]).bytes();
+    let sent = RawBatch::of(&[record_with(0, 0, b"v", &header)]).bytes();
     assert_eq!(produce(&mut kafka, "t", &[sent]).await, [(0, 0)]);
     let data = harness.fetch("t", 0, earliest()).await.unwrap();
     assert_eq!(data.records[0].headers[0].name, "\u{fffd}");
@@ -227,36 +227,45 @@ async fn highly_compressible_batches_are_accepted_and_found_by_time() {
             produce(&mut kafka, &topic, &sent).await,
             [(0, 0), (0, 1), (0, 2)]
         );
-        let found = times::list(&mut kafka, &topic, TIME_MS).await;
+        let found = timestamps::list_offset(&mut kafka, &topic, TIME_MS).await;
         assert_eq!(found, (0, TIME_MS));
     }
 }
 
 #[tokio::test]
 async fn a_retry_is_a_duplicate_whichever_attempt_was_corrected() {
-    let numbered = |sequence| {
-        let raw = Raw::of(&[record(0, 5)]).with(|it| it.max_ms = -1);
+    let with_sequence = |sequence| {
+        let raw = RawBatch::of(&[record(0, 5)]).with(|it| it.max_ms = -1);
         raw.with(|it| it.producer = (7, sequence)).bytes()
     };
     let mut harness = Harness::start_with(&[UNCHECKED]).await;
     harness.create("t", 1).await;
     assert_eq!(
-        produce_grpc(&mut harness, numbered(0)).await,
+        produce_grpc(&mut harness, with_sequence(0)).await,
         Ok((0, false))
     );
     let mut harness = harness.restart(&[LISTEN]).await;
-    assert_eq!(produce_grpc(&mut harness, numbered(0)).await, Ok((0, true)));
     assert_eq!(
-        produce_grpc(&mut harness, numbered(1)).await,
+        produce_grpc(&mut harness, with_sequence(0)).await,
+        Ok((0, true))
+    );
+    assert_eq!(
+        produce_grpc(&mut harness, with_sequence(1)).await,
         Ok((1, false))
     );
-    assert_eq!(produce_grpc(&mut harness, numbered(1)).await, Ok((1, true)));
+    assert_eq!(
+        produce_grpc(&mut harness, with_sequence(1)).await,
+        Ok((1, true))
+    );
     let mut kafka = Client::connect(&harness).await;
-    let stored = produce(&mut kafka, "t", &[0, 2, 2].map(numbered)).await;
+    let stored = produce(&mut kafka, "t", &[0, 2, 2].map(with_sequence)).await;
     assert_eq!(stored, [(0, 0), (0, 2), (0, 2)]);
     let mut harness = harness.restart(&[UNCHECKED]).await;
-    assert_eq!(produce_grpc(&mut harness, numbered(1)).await, Ok((1, true)));
-    let other = Raw::of(&[record(0, 6)]).with(|it| it.producer = (7, 1));
+    assert_eq!(
+        produce_grpc(&mut harness, with_sequence(1)).await,
+        Ok((1, true))
+    );
+    let other = RawBatch::of(&[record(0, 6)]).with(|it| it.producer = (7, 1));
     let reused = produce_grpc(&mut harness, other.bytes()).await;
     assert_eq!(reused.unwrap_err(), "SEQUENCE_REUSED");
 }
@@ -265,7 +274,7 @@ async fn a_retry_is_a_duplicate_whichever_attempt_was_corrected() {
 async fn without_validation_a_batch_is_stored_as_sent() {
     let (mut harness, mut kafka) = start(&[UNCHECKED]).await;
     harness.create("t", 1).await;
-    let sent = Raw::of(&[record(0, 0)]).with(|it| (it.attributes, it.max_ms) = (GZIP, -1));
+    let sent = RawBatch::of(&[record(0, 0)]).with(|it| (it.attributes, it.max_ms) = (GZIP, -1));
     assert_eq!(produce(&mut kafka, "t", &[sent.bytes()]).await, [(0, 0)]);
     assert_eq!(
         fetch(&mut kafka, "t", 0, 0).await.1[16..],

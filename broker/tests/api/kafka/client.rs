@@ -50,7 +50,7 @@ impl Client {
     }
 
     /// Receives the next response, which must have the correlation id `id`.
-    pub(super) async fn answer<R: Request>(&mut self, version: i16, id: i32) -> R::Response {
+    pub(super) async fn receive<R: Request>(&mut self, version: i16, id: i32) -> R::Response {
         let api = ApiKey::try_from(R::KEY).unwrap();
         let length = self.stream.read_i32().await.unwrap();
         let mut frame = vec![0; length as usize];
@@ -58,18 +58,18 @@ impl Client {
         let mut frame = Bytes::from(frame);
         let header = ResponseHeader::decode(&mut frame, api.response_header_version(version));
         assert_eq!(header.unwrap().correlation_id, id);
-        let answer = R::Response::decode(&mut frame, version).unwrap();
+        let response = R::Response::decode(&mut frame, version).unwrap();
         assert!(!frame.has_remaining());
-        answer
+        response
     }
 
-    pub(in super::super) async fn ask<R: Request>(
+    pub(in super::super) async fn call<R: Request>(
         &mut self,
         version: i16,
         request: &R,
     ) -> R::Response {
         let id = self.send(version, request).await;
-        self.answer::<R>(version, id).await
+        self.receive::<R>(version, id).await
     }
 }
 
@@ -93,8 +93,8 @@ pub(in super::super) async fn produce(
     }
     let mut stored = Vec::new();
     for id in ids {
-        let answer = client.answer::<ProduceRequest>(VERSION, id).await;
-        let partition = &answer.responses[0].partition_responses[0];
+        let response = client.receive::<ProduceRequest>(VERSION, id).await;
+        let partition = &response.responses[0].partition_responses[0];
         stored.push((partition.error_code, partition.base_offset));
     }
     stored

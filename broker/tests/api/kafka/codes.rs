@@ -32,8 +32,11 @@ async fn a_partition_count_that_adds_nothing_is_invalid_partitions() {
             .with_name(topic_name("t"))
             .with_count(count);
         let request = CreatePartitionsRequest::default().with_topics(vec![topic]);
-        let answer = kafka.ask(3, &request).await;
-        assert_eq!(answer.results[0].error_code, INVALID_PARTITIONS, "{count}");
+        let response = kafka.call(3, &request).await;
+        assert_eq!(
+            response.results[0].error_code, INVALID_PARTITIONS,
+            "{count}"
+        );
     }
 }
 
@@ -52,8 +55,11 @@ async fn invalid_counts_of_a_new_topic_have_kafkas_codes() {
             .with_num_partitions(partitions)
             .with_replication_factor(replicas);
         let request = CreateTopicsRequest::default().with_topics(vec![topic]);
-        let answer = kafka.ask(7, &request).await;
-        assert_eq!(answer.topics[0].error_code, code, "{partitions} {replicas}");
+        let response = kafka.call(7, &request).await;
+        assert_eq!(
+            response.topics[0].error_code, code,
+            "{partitions} {replicas}"
+        );
     }
 }
 
@@ -66,7 +72,7 @@ async fn deleting_records_outside_of_the_log_is_out_of_range() {
             .with_name(topic_name("t"))
             .with_partitions(vec![DeleteRecordsPartition::default().with_offset(offset)]);
         let request = DeleteRecordsRequest::default().with_topics(vec![topic]);
-        let code = kafka.ask(2, &request).await.topics[0].partitions[0].error_code;
+        let code = kafka.call(2, &request).await.topics[0].partitions[0].error_code;
         assert_eq!(code, OFFSET_OUT_OF_RANGE, "{offset}");
     }
 }
@@ -76,14 +82,14 @@ async fn setting_the_offsets_of_an_active_group_is_unknown_member() {
     let (mut harness, mut kafka) = start(&[("groups.first_rebalance_delay", "0s")]).await;
     harness.create("t", 1).await;
     let group = GroupId("workers".into());
-    assert_eq!(kafka.ask(3, &join(&group)).await.error_code, 0);
+    assert_eq!(kafka.call(3, &join(&group)).await.error_code, 0);
     let topic = OffsetCommitRequestTopic::default()
         .with_name(topic_name("t"))
         .with_partitions(vec![OffsetCommitRequestPartition::default()]);
     let commit = OffsetCommitRequest::default()
         .with_group_id(group)
         .with_topics(vec![topic]);
-    let code = kafka.ask(8, &commit).await.topics[0].partitions[0].error_code;
+    let code = kafka.call(8, &commit).await.topics[0].partitions[0].error_code;
     assert_eq!(code, UNKNOWN_MEMBER_ID);
 }
 
@@ -98,11 +104,11 @@ async fn a_commit_after_the_session_has_expired_is_unknown_member() {
         .with_group_id(GroupId("workers".into()))
         .with_topics(vec![topic]);
     assert_eq!(
-        kafka.ask(8, &commit).await.topics[0].partitions[0].error_code,
+        kafka.call(8, &commit).await.topics[0].partitions[0].error_code,
         0
     );
     let commit = commit.with_generation_id_or_member_epoch(3);
-    let code = kafka.ask(8, &commit).await.topics[0].partitions[0].error_code;
+    let code = kafka.call(8, &commit).await.topics[0].partitions[0].error_code;
     assert_eq!(code, UNKNOWN_MEMBER_ID);
 }
 
@@ -118,23 +124,23 @@ pub(super) fn join(group: &GroupId) -> JoinGroupRequest {
 
 /// Java's consumer throws on any code that is not a coordinator error.
 #[tokio::test]
-async fn a_member_that_waits_at_a_stopping_broker_looks_for_another_coordinator() {
+async fn a_member_waiting_on_a_stopping_broker_is_sent_to_find_another_coordinator() {
     let (harness, mut first) = start(&[("groups.first_rebalance_delay", "0s")]).await;
     let group = GroupId("workers".into());
-    assert_eq!(first.ask(3, &join(&group)).await.error_code, 0);
+    assert_eq!(first.call(3, &join(&group)).await.error_code, 0);
     // The second member waits for the first to rejoin.
     let mut second = Client::connect(&harness).await;
     let id = second.send(3, &join(&group)).await;
     let describe = DescribeGroupsRequest::default().with_groups(vec![group]);
-    while first.ask(5, &describe).await.groups[0].members.len() < 2 {}
+    while first.call(5, &describe).await.groups[0].members.len() < 2 {}
     harness.broker.stop().await.unwrap();
-    let answer = second.answer::<JoinGroupRequest>(3, id).await;
-    assert_eq!(answer.error_code, COORDINATOR_NOT_AVAILABLE);
+    let response = second.receive::<JoinGroupRequest>(3, id).await;
+    assert_eq!(response.error_code, COORDINATOR_NOT_AVAILABLE);
 }
 
 #[tokio::test]
 async fn deleting_offsets_of_an_unknown_group_fails_as_a_whole() {
     let (_harness, mut kafka) = start(&[]).await;
     let request = OffsetDeleteRequest::default().with_group_id(GroupId("nobody".into()));
-    assert_eq!(kafka.ask(0, &request).await.error_code, GROUP_ID_NOT_FOUND);
+    assert_eq!(kafka.call(0, &request).await.error_code, GROUP_ID_NOT_FOUND);
 }

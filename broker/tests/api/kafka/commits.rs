@@ -20,7 +20,7 @@ async fn commit(kafka: &mut Client, group: &'static str, offset: i64) -> i16 {
     let request = OffsetCommitRequest::default()
         .with_group_id(GroupId(group.into()))
         .with_topics(vec![topic]);
-    kafka.ask(8, &request).await.topics[0].partitions[0].error_code
+    kafka.call(8, &request).await.topics[0].partitions[0].error_code
 }
 
 #[tokio::test]
@@ -38,7 +38,7 @@ async fn sentinels_and_the_empty_group_id_survive_a_restart() {
         let request = OffsetFetchRequest::default()
             .with_group_id(GroupId(group.into()))
             .with_topics(None);
-        let response = kafka.ask(7, &request).await;
+        let response = kafka.call(7, &request).await;
         assert_eq!(response.topics[0].partitions[0].committed_offset, offset);
     }
 }
@@ -55,8 +55,12 @@ async fn a_grpc_member_starts_where_a_sentinel_points() {
             ..open(group, &["t"])
         };
         let mut member = Member::join(&harness, from_the_end).await.unwrap();
-        member.hear_until(|it| !it.reads.is_empty()).await;
-        assert_eq!(Vec::from_iter(member.reads.values()), [&start], "{group}");
+        member.receive_until(|it| !it.positions.is_empty()).await;
+        assert_eq!(
+            Vec::from_iter(member.positions.values()),
+            [&start],
+            "{group}"
+        );
     }
 }
 
@@ -65,7 +69,7 @@ async fn a_client_with_the_longest_id_can_join() {
     let (_harness, mut kafka) = start(&[("groups.first_rebalance_delay", "0s")]).await;
     kafka.client_id = Some(StrBytes::from_string("é".repeat(16_383)));
     let join = super::codes::join(&GroupId("workers".into()));
-    assert_eq!(kafka.ask(3, &join).await.error_code, 0);
+    assert_eq!(kafka.call(3, &join).await.error_code, 0);
 }
 
 /// Kafka Streams and Connect send the assignments of all members in one request.
@@ -73,7 +77,7 @@ async fn a_client_with_the_longest_id_can_join() {
 async fn a_leader_can_assign_several_mebibytes() {
     let (_harness, mut kafka) = start(&[("groups.first_rebalance_delay", "0s")]).await;
     let group = GroupId("workers".into());
-    let joined = kafka.ask(3, &super::codes::join(&group)).await;
+    let joined = kafka.call(3, &super::codes::join(&group)).await;
     let assignment = SyncGroupRequestAssignment::default()
         .with_member_id(joined.member_id.clone())
         .with_assignment(vec![7; 5 << 20].into());
@@ -82,6 +86,6 @@ async fn a_leader_can_assign_several_mebibytes() {
         .with_generation_id(joined.generation_id)
         .with_member_id(joined.member_id)
         .with_assignments(vec![assignment]);
-    let synced = kafka.ask(3, &request).await;
+    let synced = kafka.call(3, &request).await;
     assert_eq!((synced.error_code, synced.assignment.len()), (0, 5 << 20));
 }

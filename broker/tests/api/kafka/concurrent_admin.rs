@@ -8,8 +8,8 @@ use kafka_protocol::messages::incremental_alter_configs_request::{
 };
 use kafka_protocol::messages::{DeleteTopicsRequest, IncrementalAlterConfigsRequest};
 
-use super::admin::{create, grow, growth, new_topic};
-use super::several_brokers::three;
+use super::admin::{create, grow, new_topic, partition_increase};
+use super::several_brokers::three_brokers;
 use super::*;
 
 const ROUNDS: i32 = 10;
@@ -23,12 +23,12 @@ async fn set(kafka: &mut Client, name: &'static str, value: i32) -> Option<Code>
         .with_resource_name("t".into())
         .with_configs(vec![config]);
     let request = IncrementalAlterConfigsRequest::default().with_resources(vec![resource]);
-    Code::try_from_code(kafka.ask(1, &request).await.responses[0].error_code)
+    Code::try_from_code(kafka.call(1, &request).await.responses[0].error_code)
 }
 
 async fn delete(kafka: &mut Client) -> Option<Code> {
     let request = DeleteTopicsRequest::default().with_topic_names(vec![topic_name("t")]);
-    Code::try_from_code(kafka.ask(5, &request).await.responses[0].error_code)
+    Code::try_from_code(kafka.call(5, &request).await.responses[0].error_code)
 }
 
 async fn update(
@@ -38,10 +38,10 @@ async fn update(
 ) -> Result<v1::Topic, String> {
     let topic = message!(Topic {
         name: "t",
-        revision: revision,
-        config: config
+        revision,
+        config
     });
-    let request = message!(UpdateTopicRequest { topic: topic });
+    let request = message!(UpdateTopicRequest { topic });
     let response = harness.topics.clone().update_topic(request).await;
     response
         .map(|it| it.into_inner().topic.unwrap())
@@ -56,14 +56,14 @@ fn segment_ms(ms: i32) -> v1::TopicConfig {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_changes_of_one_topic_all_apply() {
-    let (mut brokers, [mut a, mut b, mut c]) = three("all").await;
+    let (mut brokers, [mut a, mut b, mut c]) = three_brokers("all").await;
     brokers[0].create("t", 1).await;
     for round in 1..=ROUNDS {
         let value = 10_000_000 + round;
         let (first, second, third, over_grpc) = tokio::join!(
             set(&mut a, "retention.ms", value),
             set(&mut b, "retention.bytes", value),
-            grow(&mut c, growth("t", 1 + round, None)),
+            grow(&mut c, partition_increase("t", 1 + round, None)),
             update(&brokers[1], 0, segment_ms(value)),
         );
         assert_eq!([first, second, third], [None; 3]);
@@ -83,8 +83,8 @@ async fn concurrent_changes_of_one_topic_all_apply() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn of_equal_concurrent_requests_exactly_one_succeeds() {
-    let (_brokers, mut clients) = three("all").await;
+async fn exactly_one_of_several_equal_concurrent_requests_succeeds() {
+    let (_brokers, mut clients) = three_brokers("all").await;
     let check = |mut results: Vec<Option<Code>>, code| {
         results.sort_by_key(Option::is_some);
         assert_eq!(results, [None, Some(code), Some(code)]);
@@ -94,7 +94,9 @@ async fn of_equal_concurrent_requests_exactly_one_succeeds() {
             .iter_mut()
             .map(|it| create(it, new_topic("t").with_num_partitions(1)));
         check(join_all(creates).await, Code::TopicAlreadyExists);
-        let grows = clients.iter_mut().map(|it| grow(it, growth("t", 2, None)));
+        let grows = clients
+            .iter_mut()
+            .map(|it| grow(it, partition_increase("t", 2, None)));
         check(join_all(grows).await, Code::InvalidPartitions);
         check(
             join_all(clients.iter_mut().map(delete)).await,
@@ -105,7 +107,7 @@ async fn of_equal_concurrent_requests_exactly_one_succeeds() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_creation_succeeds_while_another_client_keeps_deleting() {
-    let (_brokers, [mut a, mut b, _]) = three("all").await;
+    let (_brokers, [mut a, mut b, _]) = three_brokers("all").await;
     for _ in 0..ROUNDS {
         let deleted = async { while delete(&mut b).await.is_some() {} };
         let (created, ()) = tokio::join!(create(&mut a, new_topic("t")), deleted);
@@ -115,7 +117,7 @@ async fn a_creation_succeeds_while_another_client_keeps_deleting() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_call_sees_what_another_broker_has_just_changed() {
-    let (mut brokers, _) = three("all").await;
+    let (mut brokers, _) = three_brokers("all").await;
     for round in 0..ROUNDS as usize {
         let [first, second, third] = [0, 1, 2].map(|step| (round + step) % 3);
         let created = brokers[first].create("t", 1).await;

@@ -61,7 +61,7 @@ async fn create_nullable(
         .with_replication_factor(-1)
         .with_configs(configs.iter().map(config).collect());
     let request = CreateTopicsRequest::default().with_topics(vec![topic]);
-    let topic = kafka.ask(7, &request).await.topics.remove(0);
+    let topic = kafka.call(7, &request).await.topics.remove(0);
     (
         topic.error_code,
         topic.error_message.unwrap_or_default().to_string(),
@@ -93,7 +93,7 @@ pub(super) async fn alter(
 ) -> i16 {
     let resources = vec![resource(kind, name, changes)];
     let request = IncrementalAlterConfigsRequest::default().with_resources(resources);
-    kafka.ask(1, &request).await.responses[0].error_code
+    kafka.call(1, &request).await.responses[0].error_code
 }
 
 pub(super) async fn replace(
@@ -111,7 +111,7 @@ pub(super) async fn replace(
         .with_resource_name(text(topic))
         .with_configs(configs.iter().map(config).collect());
     let request = AlterConfigsRequest::default().with_resources(vec![resource]);
-    kafka.ask(2, &request).await.responses[0].error_code
+    kafka.call(2, &request).await.responses[0].error_code
 }
 
 /// An empty list of keys selects all.
@@ -123,14 +123,15 @@ async fn describe(kafka: &mut Client, kind: i8, name: &str) -> DescribeConfigsRe
     let request = DescribeConfigsRequest::default()
         .with_resources(vec![resource])
         .with_include_synonyms(true);
-    kafka.ask(4, &request).await.results.remove(0)
+    kafka.call(4, &request).await.results.remove(0)
 }
 
 /// Returns the topic's overrides as `key=value`.
-pub(super) async fn own(kafka: &mut Client, topic: &str) -> Vec<String> {
+pub(super) async fn overridden(kafka: &mut Client, topic: &str) -> Vec<String> {
     let configs = describe(kafka, TOPIC, topic).await.configs.into_iter();
-    let own = configs.filter(|config| config.config_source == 1);
-    own.map(|it| format!("{}={}", it.name, it.value.unwrap()))
+    let overridden = configs.filter(|config| config.config_source == 1);
+    overridden
+        .map(|it| format!("{}={}", it.name, it.value.unwrap()))
         .collect()
 }
 
@@ -315,10 +316,10 @@ async fn null_values_and_repeated_keys_have_kafkas_codes() {
     }
     let resources = vec![resource(TOPIC, "t", &[(KEY, DELETE, None)]); 2];
     let request = IncrementalAlterConfigsRequest::default().with_resources(resources);
-    let responses = kafka.ask(1, &request).await.responses;
+    let responses = kafka.call(1, &request).await.responses;
     let codes: Vec<i16> = responses.iter().map(|it| it.error_code).collect();
     assert_eq!(codes, [INVALID_REQUEST; 2]);
-    assert_eq!(own(&mut kafka, "t").await, ["retention.ms=2"]);
+    assert_eq!(overridden(&mut kafka, "t").await, ["retention.ms=2"]);
 }
 
 #[tokio::test]
@@ -336,7 +337,7 @@ async fn lists_are_appended_to_and_subtracted_from() {
         let changes = [("cleanup.policy", operation, Some(items))];
         assert_eq!(alter(&mut kafka, TOPIC, "t", &changes).await, 0);
         assert_eq!(
-            own(&mut kafka, "t").await,
+            overridden(&mut kafka, "t").await,
             [format!("cleanup.policy={expected}")]
         );
     }
@@ -344,13 +345,13 @@ async fn lists_are_appended_to_and_subtracted_from() {
         replace(&mut kafka, "t", &[("flush.ms", Some("1"))]).await,
         0
     );
-    assert_eq!(own(&mut kafka, "t").await, ["flush.ms=1"]);
+    assert_eq!(overridden(&mut kafka, "t").await, ["flush.ms=1"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn concurrent_appends_through_all_brokers_all_count() {
+async fn concurrent_appends_through_all_brokers_all_apply() {
     const KEY: &str = "leader.replication.throttled.replicas";
-    let brokers = cluster::start([(); 3].map(|()| cluster::empty()).into()).await;
+    let brokers = cluster::start([(); 3].map(|()| cluster::empty_dir()).into()).await;
     let mut kafka = Client::connect(&brokers[0]).await;
     create(&mut kafka, "t", &[]).await;
     let append = async |number: usize| {
@@ -368,7 +369,7 @@ async fn concurrent_appends_through_all_brokers_all_count() {
         alter(&mut kafka, TOPIC, "t", &[(KEY, APPEND, Some("9:1"))]).await,
         0
     );
-    assert_eq!(own(&mut kafka, "t").await[0].split(',').count(), 10);
+    assert_eq!(overridden(&mut kafka, "t").await[0].split(',').count(), 10);
     // In proxy mode, the only broker has id 0.
     let described = describe(&mut kafka, BROKER, "0").await;
     assert!(summary(&described, "min.insync.replicas").starts_with("2 "));

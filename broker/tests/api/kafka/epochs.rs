@@ -16,13 +16,13 @@ async fn epoch_ends(harness: &Harness) -> Vec<(i32, i64)> {
         .with_topic(topic_name("t"))
         .with_partitions(partitions.collect());
     let request = OffsetForLeaderEpochRequest::default().with_topics(vec![topic]);
-    let answer = Client::connect(harness).await.ask(4, &request).await;
-    let ends = answer.topics[0].partitions.iter();
+    let response = Client::connect(harness).await.call(4, &request).await;
+    let ends = response.topics[0].partitions.iter();
     ends.map(|end| (end.leader_epoch, end.end_offset)).collect()
 }
 
 #[tokio::test]
-async fn every_epoch_that_has_begun_has_an_end_though_it_has_no_records() {
+async fn every_started_epoch_has_an_end_even_without_records() {
     const UNDEFINED: (i32, i64) = (-1, -1);
     let (mut harness, _) = start(&[]).await;
     harness.create("t", 1).await;

@@ -4,10 +4,10 @@ use std::time::{Duration, Instant};
 
 use headwater_proto::v1;
 
-use super::raw::{Raw, record_with};
+use super::raw::{RawBatch, record_with};
 use super::*;
 use crate::tier::{FS, small_segments};
-use crate::{door, earliest};
+use crate::{earliest, proxy};
 
 /// The broker's maximum fetch wait. No test takes this long unless its fetch waits.
 const LONG: Duration = Duration::from_secs(30);
@@ -16,7 +16,7 @@ const SHORT: Duration = Duration::from_millis(300);
 const PARTITION_BYTES: i32 = 10_000;
 
 async fn fill(kafka: &mut Client, topic: &str, batches: usize) {
-    let sent = Raw::of(&[record_with(0, 0, &[0; 6_000], &[0])]).bytes();
+    let sent = RawBatch::of(&[record_with(0, 0, &[0; 6_000], &[0])]).bytes();
     let stored = produce(kafka, topic, &vec![sent; batches]).await;
     assert!(stored.iter().all(|(code, _)| *code == 0), "{stored:?}");
 }
@@ -35,7 +35,7 @@ async fn waits(harness: &Harness, topics: &[&str], min_bytes: i32, wait: Duratio
         .with_max_wait_ms(wait_ms)
         .with_topics(topics.iter().map(topic).collect());
     let start = Instant::now();
-    let response = Client::connect(harness).await.ask(12, &request).await;
+    let response = Client::connect(harness).await.call(12, &request).await;
     let has_waited = start.elapsed() >= wait;
     assert!(
         !response.responses[0].partitions[0]
@@ -54,8 +54,8 @@ async fn waits(harness: &Harness, topics: &[&str], min_bytes: i32, wait: Duratio
     };
     let partitions: Vec<_> = topics.iter().map(partition).collect();
     let request = message!(FetchRequest {
-        partitions: partitions,
-        min_bytes: min_bytes,
+        partitions,
+        min_bytes,
         max_wait_ms: wait_ms
     });
     let start = Instant::now();
@@ -78,7 +78,7 @@ async fn assert_waits(harness: &Harness) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_backlog_returns_at_once_from_the_disk_and_from_the_tier() {
+async fn a_backlog_returns_immediately_from_the_disk_and_from_the_tier() {
     for settings in [&[][..], &FS] {
         let (mut harness, mut kafka) = start(settings).await;
         for (topic, batches) in [("t0", 30), ("t1", 0), ("t2", 1)] {
@@ -96,8 +96,8 @@ async fn a_backlog_returns_at_once_from_the_disk_and_from_the_tier() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backlog_returns_at_once_through_any_broker() {
-    let brokers = door::three().await;
+async fn a_backlog_returns_immediately_through_any_broker() {
+    let brokers = proxy::three_brokers().await;
     let mut kafka = Client::connect(&brokers[0]).await;
     fill(&mut kafka, "t0", 3).await;
     fill(&mut kafka, "t2", 1).await;

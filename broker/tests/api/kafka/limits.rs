@@ -22,9 +22,9 @@ const MESSAGE_TOO_LARGE: i16 = 10;
 
 /// Builds a batch of exactly `bytes` bytes.
 fn sized(bytes: usize) -> Bytes {
-    let of = |value_bytes| batch(&[&"x".repeat(value_bytes)]).bytes().clone();
-    let overhead = of(bytes - 70).len() - (bytes - 70);
-    let sized = of(bytes - overhead);
+    let encode = |value_bytes| batch(&[&"x".repeat(value_bytes)]).bytes().clone();
+    let overhead = encode(bytes - 70).len() - (bytes - 70);
+    let sized = encode(bytes - overhead);
     assert_eq!(sized.len(), bytes);
     sized
 }
@@ -48,7 +48,7 @@ async fn the_batch_size_limit_counts_the_whole_batch() {
 async fn store(broker: &Harness, request: &ProduceRequest) {
     let stores = async || {
         let mut kafka = Client::connect(broker).await;
-        let response = AssertUnwindSafe(kafka.ask(12, request))
+        let response = AssertUnwindSafe(kafka.call(12, request))
             .catch_unwind()
             .await;
         let response = response.map_err(|_| "the connection closed")?;
@@ -65,10 +65,10 @@ async fn store(broker: &Harness, request: &ProduceRequest) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_of_100_mib_pass_through_two_brokers_at_once() {
     const PARTITIONS: i32 = 100;
-    let mut brokers = cluster::start([(); 2].map(|()| cluster::empty()).into()).await;
+    let mut brokers = cluster::start([(); 2].map(|()| cluster::empty_dir()).into()).await;
     brokers[0].create("t", PARTITIONS).await;
     for broker in &brokers {
-        cluster::wait(broker, "t", |partition| partition.isr.len() == 2).await;
+        cluster::wait_for_partitions(broker, "t", |partition| partition.isr.len() == 2).await;
     }
     let part = PartitionProduceData::default().with_records(Some(sized((1 << 20) - 16)));
     let parts = (0..PARTITIONS).map(|index| part.clone().with_index(index));
@@ -94,7 +94,7 @@ async fn requests_of_100_mib_pass_through_two_brokers_at_once() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_name_of_249_characters_works_through_every_broker() {
     let name = "n".repeat(249);
-    let brokers = cluster::start([(); 2].map(|()| cluster::empty()).into()).await;
+    let brokers = cluster::start([(); 2].map(|()| cluster::empty_dir()).into()).await;
     let mut kafka = Client::connect(&brokers[0]).await;
     assert_eq!(
         create(&mut kafka, &"n".repeat(250), &[]).await.0,
@@ -102,7 +102,7 @@ async fn a_name_of_249_characters_works_through_every_broker() {
     );
     assert_eq!(create(&mut kafka, &name, &[]).await.0, 0);
     for (offset, broker) in (0..).zip(&brokers) {
-        cluster::wait(broker, &name, |partition| partition.isr.len() == 2).await;
+        cluster::wait_for_partitions(broker, &name, |partition| partition.isr.len() == 2).await;
         let mut kafka = Client::connect(broker).await;
         let sent = [batch(&["tea"]).bytes().clone()];
         assert_eq!(produce(&mut kafka, &name, &sent).await, [(0, offset)]);
@@ -120,7 +120,7 @@ async fn commit(kafka: &mut Client, topic: &str) {
         .with_group_id(GroupId("g".into()))
         .with_topics(vec![topic]);
     let commits = async || {
-        let response = kafka.ask(8, &request).await;
+        let response = kafka.call(8, &request).await;
         observe(response.topics[0].partitions[0].error_code, |code| {
             *code == 0
         })
@@ -138,9 +138,9 @@ async fn a_long_name_survives_a_restart_with_its_offsets() {
     harness.produce(&name, 0, &["tea"]).await;
     commit(&mut kafka, &name).await;
     // This topic's Kafka name would have 250 characters.
-    let elsewhere = format!("shop/{}", &name[4..]);
+    let namespaced = format!("shop/{}", &name[4..]);
     let created = harness
-        .create_with(&elsewhere, 1, v1::TopicConfig::default())
+        .create_with(&namespaced, 1, v1::TopicConfig::default())
         .await;
     assert!(created.unwrap_err().message().contains("249"));
 
@@ -148,7 +148,7 @@ async fn a_long_name_survives_a_restart_with_its_offsets() {
     let request = OffsetFetchRequest::default()
         .with_group_id(GroupId("g".into()))
         .with_topics(None);
-    let response = Client::connect(&harness).await.ask(7, &request).await;
+    let response = Client::connect(&harness).await.call(7, &request).await;
     let topic = &response.topics[0];
     assert_eq!(
         (&**topic.name, topic.partitions[0].committed_offset),

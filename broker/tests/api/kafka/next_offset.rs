@@ -4,9 +4,9 @@ use headwater_proto::v1;
 use headwater_proto::v1::subscribe_response::Message;
 
 use super::batches::UNCHECKED;
-use super::raw::{GZIP, Raw, record, record_with, varint};
+use super::raw::{GZIP, RawBatch, record, record_with, varint};
 use super::*;
-use crate::{door, offset};
+use crate::{offset, proxy};
 
 fn offsets(data: &v1::PartitionData) -> (Vec<i64>, i64) {
     let offsets = data.records.iter().map(|record| record.offset);
@@ -14,13 +14,13 @@ fn offsets(data: &v1::PartitionData) -> (Vec<i64>, i64) {
 }
 
 #[tokio::test]
-async fn a_batch_that_does_not_open_is_named_and_the_records_after_it_are_not_passed() {
+async fn an_undecodable_batch_is_reported_and_later_records_are_not_skipped() {
     let (mut harness, mut kafka) = start(&[UNCHECKED]).await;
     harness.create("t", 1).await;
-    let sound = Raw::of(&[record(0, 0)]);
-    let garbage = sound.clone().with(|it| it.attributes = GZIP);
-    let half = Raw::of(&[record(0, 0), record(0, 0)]);
-    let sent = [&sound, &garbage, &half, &sound].map(Raw::bytes);
+    let valid = RawBatch::of(&[record(0, 0)]);
+    let garbage = valid.clone().with(|it| it.attributes = GZIP);
+    let half = RawBatch::of(&[record(0, 0), record(0, 0)]);
+    let sent = [&valid, &garbage, &half, &valid].map(RawBatch::bytes);
     produce(&mut kafka, "t", &sent).await;
     for (from, delivered, lost_end) in [
         (0, vec![0], None),
@@ -32,23 +32,23 @@ async fn a_batch_that_does_not_open_is_named_and_the_records_after_it_are_not_pa
         let data = harness.fetch("t", 0, offset(from)).await.unwrap();
         let next_offset = from + delivered.len() as i64;
         assert_eq!(offsets(&data), (delivered, next_offset));
-        let named = data
+        let reported_end = data
             .error
             .as_ref()
             .map(|error| &*error.metadata["to_offset"]);
-        assert_eq!(named, lost_end);
+        assert_eq!(reported_end, lost_end);
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_broker_forwards_records_that_it_would_not_accept_as_plain_records() {
-    let mut brokers = door::three().await;
+    let mut brokers = proxy::three_brokers().await;
     let headers = [
         varint(1_001),
         [varint(0), varint(-1)].concat().repeat(1_001),
     ];
-    let many_headers = Raw::of(&[record_with(0, 0, b"v", &headers.concat())]);
-    let no_time = Raw::of(&[record(0, 0)]).with(|it| (it.base_ms, it.max_ms) = (-1, -1));
+    let many_headers = RawBatch::of(&[record_with(0, 0, b"v", &headers.concat())]);
+    let no_time = RawBatch::of(&[record(0, 0)]).with(|it| (it.base_ms, it.max_ms) = (-1, -1));
     let mut kafka = Client::connect(&brokers[0]).await;
     produce(&mut kafka, "t0", &[many_headers.bytes(), no_time.bytes()]).await;
     for harness in &mut brokers {
@@ -58,16 +58,16 @@ async fn a_broker_forwards_records_that_it_would_not_accept_as_plain_records() {
 }
 
 #[tokio::test]
-async fn a_subscription_until_latest_does_not_pass_later_records() {
+async fn a_subscription_until_latest_does_not_skip_later_records() {
     const BACKLOG: i64 = 40;
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     // The backlog exceeds the transport's buffers, so the broker reads its end after the later records have arrived.
-    let large = Raw::of(&[record_with(0, 0, &vec![0; 700_000], &[0])]).bytes();
+    let large = RawBatch::of(&[record_with(0, 0, &vec![0; 700_000], &[0])]).bytes();
     produce(&mut kafka, "t", &vec![large; BACKLOG as usize]).await;
     let subscriptions = vec![message!(Subscription { topic: "t" })];
     let request = message!(SubscribeRequest {
-        subscriptions: subscriptions,
+        subscriptions,
         until_latest: true
     });
     let mut stream = harness

@@ -10,7 +10,7 @@ const CORRUPT_MESSAGE: i16 = 2;
 const NOT_LEADER: i16 = 6;
 const NOT_ENOUGH_REPLICAS: i16 = 19;
 
-fn numbered(base_sequence: i32) -> Bytes {
+fn batch_with_sequence(base_sequence: i32) -> Bytes {
     let producer = ProducerIdentity {
         id: 7,
         epoch: 0,
@@ -27,49 +27,63 @@ async fn codes(kafka: &mut Client, batches: &[Bytes]) -> Vec<i16> {
 }
 
 #[tokio::test]
-async fn batches_behind_a_refused_one_are_retryable_until_it_is_resent() {
+async fn batches_after_a_rejected_one_are_retryable_until_it_is_resent() {
     let (mut harness, mut kafka) = start(&[]).await;
-    assert_eq!(codes(&mut kafka, &[numbered(0)]).await, [UNKNOWN_TOPIC]);
+    assert_eq!(
+        codes(&mut kafka, &[batch_with_sequence(0)]).await,
+        [UNKNOWN_TOPIC]
+    );
     harness.create("t", 1).await;
-    let behind = codes(&mut kafka, &[1, 2].map(numbered)).await;
-    assert_eq!(behind, [NOT_ENOUGH_REPLICAS; 2]);
-    let resent = produce(&mut kafka, "t", &[0, 1, 2].map(numbered)).await;
+    let following = codes(&mut kafka, &[1, 2].map(batch_with_sequence)).await;
+    assert_eq!(following, [NOT_ENOUGH_REPLICAS; 2]);
+    let resent = produce(&mut kafka, "t", &[0, 1, 2].map(batch_with_sequence)).await;
     assert_eq!(resent, [(0, 0), (0, 1), (0, 2)]);
 }
 
 #[tokio::test]
-async fn a_real_gap_is_reported_after_a_refusal_too() {
+async fn a_real_gap_is_still_reported_after_a_rejection() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
-    let mut damaged = numbered(1).to_vec();
+    let mut damaged = batch_with_sequence(1).to_vec();
     *damaged.last_mut().unwrap() ^= 1;
     let damaged = Bytes::from(damaged);
-    let sent = [numbered(0), damaged.clone(), numbered(2), numbered(2)];
+    let sent = [
+        batch_with_sequence(0),
+        damaged.clone(),
+        batch_with_sequence(2),
+        batch_with_sequence(2),
+    ];
     let abandoned = [0, CORRUPT_MESSAGE, NOT_ENOUGH_REPLICAS, OUT_OF_ORDER];
     assert_eq!(codes(&mut kafka, &sent).await, abandoned);
-    let skipped = codes(&mut kafka, &[damaged, numbered(3)]).await;
+    let skipped = codes(&mut kafka, &[damaged, batch_with_sequence(3)]).await;
     assert_eq!(skipped, [CORRUPT_MESSAGE, OUT_OF_ORDER]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn leadership_that_arrives_between_two_batches_makes_no_gap() {
-    let dirs = [(); 2].map(|()| cluster::empty()).into();
+async fn gaining_leadership_between_two_batches_causes_no_gap() {
+    let dirs = [(); 2].map(|()| cluster::empty_dir()).into();
     let mut brokers = cluster::start_with(dirs, &[("listen.kafka_brokers", "all")]).await;
     brokers[0].create("t", 1).await;
     for harness in &brokers {
-        cluster::wait(harness, "t", |partition| partition.isr.len() == 2).await;
+        cluster::wait_for_partitions(harness, "t", |partition| partition.isr.len() == 2).await;
     }
     let image = brokers[0].broker.image();
     let leader = image.topics().next().unwrap().partitions[0].leader.unwrap();
-    brokers.sort_by_key(|harness| cluster::own(harness) == leader);
+    brokers.sort_by_key(|harness| cluster::broker_id(harness) == leader);
     let mut kafka = Client::connect(&brokers[0]).await;
-    assert_eq!(codes(&mut kafka, &[numbered(0)]).await, [NOT_LEADER]);
+    assert_eq!(
+        codes(&mut kafka, &[batch_with_sequence(0)]).await,
+        [NOT_LEADER]
+    );
 
     let old = &brokers[1].broker;
     let fence = Command::FenceBroker(image.broker(leader).unwrap().peer());
     old.metadata().propose(fence).await.unwrap();
-    cluster::wait(&brokers[0], "t", |now| now.leader != Some(leader)).await;
-    brokers[0].broker.metadata().carried_out().await;
-    let behind = codes(&mut kafka, &[numbered(1)]).await;
-    assert!([NOT_LEADER, NOT_ENOUGH_REPLICAS].contains(&behind[0]));
+    cluster::wait_for_partitions(&brokers[0], "t", |partition| {
+        partition.leader != Some(leader)
+    })
+    .await;
+    brokers[0].broker.metadata().reconciled().await;
+    let following = codes(&mut kafka, &[batch_with_sequence(1)]).await;
+    assert!([NOT_LEADER, NOT_ENOUGH_REPLICAS].contains(&following[0]));
 }

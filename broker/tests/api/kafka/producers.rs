@@ -5,24 +5,24 @@ use headwater_proto::v1;
 use headwater_wait::observe;
 use kafka_protocol::messages::InitProducerIdRequest;
 
-use super::raw::{Raw, record};
+use super::raw::{RawBatch, record};
 use super::*;
 use crate::old_data::fixture;
 use crate::tier::WAIT;
-use crate::{cluster, door};
+use crate::{cluster, proxy};
 
 const CORRUPT_MESSAGE: i16 = 2;
 const NOT_ENOUGH_REPLICAS: i16 = 19;
 
-fn numbered(id: i64, sequence: i32) -> Bytes {
-    Raw::of(&[record(0, 0)])
+fn idempotent_batch(id: i64, sequence: i32) -> Bytes {
+    RawBatch::of(&[record(0, 0)])
         .with(|it| it.producer = (id, sequence))
         .bytes()
 }
 
 async fn init(kafka: &mut Client) -> i64 {
     let request = InitProducerIdRequest::default().with_transactional_id(None);
-    let response = kafka.ask(4, &request).await;
+    let response = kafka.call(4, &request).await;
     assert_eq!(response.error_code, 0);
     response.producer_id.0
 }
@@ -34,48 +34,48 @@ async fn recreate(harness: &mut Harness, topic: &str) {
 }
 
 #[tokio::test]
-async fn producers_survive_a_topic_that_is_created_again() {
+async fn producers_survive_a_recreated_topic() {
     let (mut harness, mut kafka) = start(&[]).await;
     let older = init(&mut kafka).await;
     harness.create("t", 1).await;
     let younger = init(&mut kafka).await;
-    let first = [numbered(older, 0), numbered(younger, 0)];
+    let first = [idempotent_batch(older, 0), idempotent_batch(younger, 0)];
     assert_eq!(produce(&mut kafka, "t", &first).await, [(0, 0), (0, 1)]);
     recreate(&mut harness, "t").await;
-    let sent = [1, 2, 1, 4].map(|sequence| numbered(older, sequence));
+    let sent = [1, 2, 1, 4].map(|sequence| idempotent_batch(older, sequence));
     let stored = produce(&mut kafka, "t", &sent).await;
     assert_eq!(stored, [(0, 0), (0, 1), (0, 0), (OUT_OF_ORDER, -1)]);
     let mut reconnected = Client::connect(&harness).await;
-    let stored = produce(&mut reconnected, "t", &[numbered(younger, 1)]).await;
+    let stored = produce(&mut reconnected, "t", &[idempotent_batch(younger, 1)]).await;
     assert_eq!(stored, [(0, 2)]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn producers_with_ids_of_different_brokers_survive_it_through_any_broker() {
-    let mut brokers = door::three().await;
+async fn producers_with_ids_from_different_brokers_survive_a_recreated_topic() {
+    let mut brokers = proxy::three_brokers().await;
     let mut producers = Vec::new();
     for (offset, harness) in (0..).zip(&brokers) {
         let mut kafka = Client::connect(harness).await;
         let id = init(&mut kafka).await;
         assert_eq!(
-            produce(&mut kafka, "t0", &[numbered(id, 0)]).await,
+            produce(&mut kafka, "t0", &[idempotent_batch(id, 0)]).await,
             [(0, offset)]
         );
         producers.push((kafka, id));
     }
     recreate(&mut brokers[0], "t0").await;
-    let new = brokers[0].broker.image().revision();
+    let revision = brokers[0].broker.image().revision();
     for harness in &brokers {
         let mut topology = harness.broker.metadata().watch_topology();
-        while harness.broker.image().revision() < new {
+        while harness.broker.image().revision() < revision {
             topology.changed().await.unwrap();
         }
-        cluster::wait(harness, "t0", |partition| partition.isr.len() == 3).await;
-        harness.broker.metadata().carried_out().await;
+        cluster::wait_for_partitions(harness, "t0", |partition| partition.isr.len() == 3).await;
+        harness.broker.metadata().reconciled().await;
     }
     for (offset, (kafka, id)) in (0..).zip(&mut producers) {
         assert_eq!(
-            produce(kafka, "t0", &[numbered(*id, 1)]).await,
+            produce(kafka, "t0", &[idempotent_batch(*id, 1)]).await,
             [(0, offset)]
         );
     }
@@ -87,14 +87,14 @@ async fn a_batch_does_not_overtake_a_rejected_one_in_a_new_topic() {
     let (mut harness, mut kafka) = start(&[]).await;
     harness.create("t", 1).await;
     for (id, first) in [(1, 0), (2, 40)] {
-        let mut damaged = numbered(id, first).to_vec();
+        let mut damaged = idempotent_batch(id, first).to_vec();
         *damaged.last_mut().unwrap() ^= 1;
-        let sent = [damaged.into(), numbered(id, first + 1)];
+        let sent = [damaged.into(), idempotent_batch(id, first + 1)];
         let stored = produce(&mut kafka, "t", &sent).await;
         assert_eq!(stored, [(CORRUPT_MESSAGE, -1), (NOT_ENOUGH_REPLICAS, -1)]);
-        let late = produce(&mut kafka, "t", &[numbered(id, first + 2)]).await;
+        let late = produce(&mut kafka, "t", &[idempotent_batch(id, first + 2)]).await;
         assert_eq!(late, [(NOT_ENOUGH_REPLICAS, -1)]);
-        let sent = [0, 1, 2].map(|n| numbered(id, first + n));
+        let sent = [0, 1, 2].map(|n| idempotent_batch(id, first + n));
         let stored = produce(&mut kafka, "t", &sent).await;
         assert_eq!(stored, [0, 1, 2].map(|n| (0, 3 * (id - 1) + n)));
     }
@@ -107,7 +107,7 @@ async fn after_a_leader_change_an_unknown_producer_resumes_with_its_retry() {
     harness.create("t", 1).await;
     let harness = harness.restart(&[LISTEN]).await;
     let mut kafka = Client::connect(&harness).await;
-    let sent = [numbered(1, 7), numbered(1, 8)];
+    let sent = [idempotent_batch(1, 7), idempotent_batch(1, 8)];
     assert_eq!(
         produce(&mut kafka, "t", &sent).await,
         [(NOT_ENOUGH_REPLICAS, -1); 2]
@@ -123,13 +123,18 @@ async fn a_hundred_thousand_producers_write_and_the_first_keeps_its_deduplicatio
     harness.create("t", 1).await;
     for first in (0..PRODUCERS).step_by(IN_FLIGHT as usize) {
         let ids = first..first + IN_FLIGHT;
-        let sent: Vec<_> = ids.clone().map(|id| numbered(id, 0)).collect();
+        let sent: Vec<_> = ids.clone().map(|id| idempotent_batch(id, 0)).collect();
         let expected: Vec<_> = ids.map(|offset| (0, offset)).collect();
         assert_eq!(produce(&mut kafka, "t", &sent).await, expected);
     }
     let harness = harness.restart(&[LISTEN]).await;
     let mut kafka = Client::connect(&harness).await;
-    let stored = produce(&mut kafka, "t", &[numbered(0, 0), numbered(0, 1)]).await;
+    let stored = produce(
+        &mut kafka,
+        "t",
+        &[idempotent_batch(0, 0), idempotent_batch(0, 1)],
+    )
+    .await;
     assert_eq!(stored, [(0, 0), (0, PRODUCERS)]);
 }
 
@@ -139,10 +144,10 @@ async fn an_upgraded_cluster_raises_its_feature_level_for_the_1001st_producer() 
     let mut harness = Harness::start_on(fixture("data-0.1-level-3"), &settings).await;
     harness.create("new", 1).await;
     let mut kafka = Client::connect(&harness).await;
-    let sent: Vec<_> = (0..1_000).map(|id| numbered(id, 0)).collect();
+    let sent: Vec<_> = (0..1_000).map(|id| idempotent_batch(id, 0)).collect();
     assert_eq!(produce(&mut kafka, "new", &sent).await[999], (0, 999));
     assert!(harness.broker.image().feature_level() < KAFKA_LEVEL);
-    let one_more = [numbered(1_000, 0)];
+    let one_more = [idempotent_batch(1_000, 0)];
     WAIT.until("the retry is stored", async || {
         let stored = produce(&mut kafka, "new", &one_more).await;
         observe(stored, |stored| stored[0] == (0, 1_000))

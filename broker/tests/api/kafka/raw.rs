@@ -26,7 +26,7 @@ pub(super) fn record(offset: i64, time_delta: i64) -> Vec<u8> {
 }
 
 #[derive(Clone)]
-pub(super) struct Raw {
+pub(super) struct RawBatch {
     pub(super) base_offset: i64,
     pub(super) magic: u8,
     pub(super) attributes: u16,
@@ -38,9 +38,9 @@ pub(super) struct Raw {
     pub(super) payload: Vec<u8>,
 }
 
-impl Raw {
-    pub(super) fn of(records: &[Vec<u8>]) -> Raw {
-        Raw {
+impl RawBatch {
+    pub(super) fn of(records: &[Vec<u8>]) -> RawBatch {
+        RawBatch {
             base_offset: 0,
             magic: 2,
             attributes: 0,
@@ -52,13 +52,13 @@ impl Raw {
         }
     }
 
-    pub(super) fn with(mut self, change: impl FnOnce(&mut Raw)) -> Raw {
+    pub(super) fn with(mut self, change: impl FnOnce(&mut RawBatch)) -> RawBatch {
         change(&mut self);
         self
     }
 
     /// Compresses with a zstd frame of one raw block, which can hold any bytes.
-    pub(super) fn zstd(mut self) -> Raw {
+    pub(super) fn zstd(mut self) -> RawBatch {
         let block = (self.payload.len() as u32) << 3 | 1;
         let frame = [0x28, 0xb5, 0x2f, 0xfd, 0, 0];
         self.payload = [&frame[..], &block.to_le_bytes()[..3], &self.payload].concat();

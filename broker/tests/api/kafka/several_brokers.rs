@@ -15,21 +15,21 @@ use kafka_protocol::messages::{
     ListPartitionReassignmentsRequest,
 };
 
-use super::admin::{assigned, broker_ids, create, grow, growth};
+use super::admin::{assigned, broker_ids, create, grow, partition_increase};
 use super::*;
-use crate::cluster::{empty, own, start_with, values, wait};
+use crate::cluster::{broker_id, empty_dir, start_with, values, wait_for_partitions};
 
 const PREFERRED: i8 = 0;
 const UNCLEAN: i8 = 1;
 
 /// Starts brokers 1 to 3 with the given `listen.kafka_brokers`, and connects a client to each.
-pub(super) async fn three(shown: &str) -> (Vec<Harness>, [Client; 3]) {
+pub(super) async fn three_brokers(advertised: &str) -> (Vec<Harness>, [Client; 3]) {
     let settings = [
-        ("listen.kafka_brokers", shown),
+        ("listen.kafka_brokers", advertised),
         ("replication.reclaim_leadership", "false"),
     ];
-    let mut brokers = start_with(vec![empty(), empty(), empty()], &settings).await;
-    brokers.sort_by_key(own);
+    let mut brokers = start_with(vec![empty_dir(), empty_dir(), empty_dir()], &settings).await;
+    brokers.sort_by_key(broker_id);
     let clients = [
         Client::connect(&brokers[0]).await,
         Client::connect(&brokers[1]).await,
@@ -49,15 +49,15 @@ fn reassignment(partition: i32, replicas: Option<&[i32]>) -> AlterPartitionReass
 }
 
 async fn alter(kafka: &mut Client, request: AlterPartitionReassignmentsRequest) -> Option<Code> {
-    let response = kafka.ask(1, &request).await;
+    let response = kafka.call(1, &request).await;
     assert_eq!(response.error_code, 0);
     Code::try_from_code(response.responses[0].partitions[0].error_code)
 }
 
 /// Returns the replicas, adding replicas and removing replicas of each partition being reassigned.
-async fn ongoing(kafka: &mut Client) -> Vec<[Vec<BrokerId>; 3]> {
+async fn ongoing_reassignments(kafka: &mut Client) -> Vec<[Vec<BrokerId>; 3]> {
     let response = kafka
-        .ask(0, &ListPartitionReassignmentsRequest::default())
+        .call(0, &ListPartitionReassignmentsRequest::default())
         .await;
     let partitions = response.topics.into_iter().flat_map(|it| it.partitions);
     partitions
@@ -72,7 +72,7 @@ async fn elect(kafka: &mut Client, election_type: i8, partition: i32) -> Option<
     let request = ElectLeadersRequest::default()
         .with_election_type(election_type)
         .with_topic_partitions(Some(vec![topic]));
-    let response = kafka.ask(2, &request).await;
+    let response = kafka.call(2, &request).await;
     Code::try_from_code(response.replica_election_results[0].partition_result[0].error_code)
 }
 
@@ -95,25 +95,28 @@ fn is_settled(partition: &Partition) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn assigned_partitions_move_and_change_their_factor_with_their_records() {
-    let (mut brokers, [mut kafka, ..]) = three("all").await;
+async fn reassignments_move_partitions_and_change_the_replication_factor_without_loss() {
+    let (mut brokers, [mut kafka, ..]) = three_brokers("all").await;
     assert_eq!(
         create(&mut kafka, assigned("t", &[(1, &[3]), (0, &[2])])).await,
         None
     );
-    assert_eq!(grow(&mut kafka, growth("t", 3, Some(&[&[1]]))).await, None);
+    assert_eq!(
+        grow(&mut kafka, partition_increase("t", 3, Some(&[&[1]]))).await,
+        None
+    );
     assert_eq!(
         layout(&mut kafka).await,
         [(2, vec![2]), (3, vec![3]), (1, vec![1])]
     );
-    wait(&brokers[1], "t", is_settled).await;
+    wait_for_partitions(&brokers[1], "t", is_settled).await;
     brokers[1].produce("t", 0, &["tea"]).await;
     for replicas in [&[3, 1][..], &[3, 1, 2], &[1]] {
         assert_eq!(
             alter(&mut kafka, reassignment(0, Some(replicas))).await,
             None
         );
-        wait(&brokers[0], "t", is_settled).await;
+        wait_for_partitions(&brokers[0], "t", is_settled).await;
         assert_eq!(
             layout(&mut kafka).await[0],
             (replicas[0], replicas.to_vec())
@@ -137,8 +140,8 @@ async fn assigned_partitions_move_and_change_their_factor_with_their_records() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn with_a_broker_down_moves_wait_and_only_an_unclean_election_loses_records() {
-    let (mut brokers, [mut kafka, ..]) = three("all").await;
+async fn with_a_broker_down_reassignments_wait_and_only_an_unclean_election_loses_records() {
+    let (mut brokers, [mut kafka, ..]) = three_brokers("all").await;
     assert_eq!(
         create(&mut kafka, assigned("t", &[(0, &[1, 2]), (1, &[3, 1])])).await,
         None
@@ -147,7 +150,7 @@ async fn with_a_broker_down_moves_wait_and_only_an_unclean_election_loses_record
     brokers.pop().unwrap().broker.stop().await.unwrap();
     let is_fenced = async || {
         let request = DescribeClusterRequest::default().with_include_fenced_brokers(true);
-        let brokers = kafka.ask(2, &request).await.brokers;
+        let brokers = kafka.call(2, &request).await.brokers;
         brokers[2].is_fenced.then_some(()).ok_or("broker 3 is live")
     };
     Wait::seconds(60)
@@ -159,11 +162,11 @@ async fn with_a_broker_down_moves_wait_and_only_an_unclean_election_loses_record
         None
     );
     assert_eq!(
-        ongoing(&mut kafka).await,
+        ongoing_reassignments(&mut kafka).await,
         [[&[3, 1, 2][..], &[3], &[2]].map(broker_ids)]
     );
     assert_eq!(alter(&mut kafka, reassignment(0, None)).await, None);
-    assert_eq!(ongoing(&mut kafka).await.len(), 0);
+    assert_eq!(ongoing_reassignments(&mut kafka).await.len(), 0);
     assert_eq!(layout(&mut kafka).await, [(1, vec![1, 2]), (1, vec![3, 1])]);
     assert_eq!(
         elect(&mut kafka, PREFERRED, 1).await,
@@ -183,7 +186,7 @@ async fn with_a_broker_down_moves_wait_and_only_an_unclean_election_loses_record
             .with_topic_partitions(None)
     };
     let codes = async |kafka: &mut Client, kind| {
-        let mut topics = kafka.ask(2, &all(kind)).await.replica_election_results;
+        let mut topics = kafka.call(2, &all(kind)).await.replica_election_results;
         Code::try_from_code(topics.remove(1).partition_result[0].error_code)
     };
     assert_eq!(
@@ -200,8 +203,8 @@ async fn with_a_broker_down_moves_wait_and_only_an_unclean_election_loses_record
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_order_keeps_the_leader_until_a_preferred_election() {
-    let (_brokers, [mut kafka, mut other, _]) = three("all").await;
+async fn reordering_replicas_keeps_the_leader_until_a_preferred_election() {
+    let (_brokers, [mut kafka, mut other, _]) = three_brokers("all").await;
     assert_eq!(
         create(&mut kafka, assigned("t", &[(0, &[1, 2, 3])])).await,
         None
@@ -226,7 +229,7 @@ async fn a_new_order_keeps_the_leader_until_a_preferred_election() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_broker_describes_the_quorum() {
-    let (_brokers, clients) = three("all").await;
+    let (_brokers, clients) = three_brokers("all").await;
     let request = |name| {
         let topic = TopicData::default().with_topic_name(topic_name(name));
         DescribeQuorumRequest::default()
@@ -234,7 +237,7 @@ async fn every_broker_describes_the_quorum() {
     };
     for mut kafka in clients {
         let all_caught_up = async || {
-            let response = kafka.ask(2, &request("__cluster_metadata")).await;
+            let response = kafka.call(2, &request("__cluster_metadata")).await;
             let quorum = &response.topics[0].partitions[0];
             let voters = quorum.current_voters.iter();
             let caught_up = voters.filter(|it| {
@@ -249,14 +252,14 @@ async fn every_broker_describes_the_quorum() {
         Wait::seconds(30)
             .until("three voters have caught up", all_caught_up)
             .await;
-        let other = kafka.ask(2, &request("t")).await;
+        let other = kafka.call(2, &request("t")).await;
         assert_eq!(other.topics[0].partitions[0].error_code, UNKNOWN_TOPIC);
     }
 }
 
 /// Creates topic `t` on brokers 2 and 3, with one batch of two records from producer 7.
-async fn with_one_batch(shown: &str) -> (Vec<Harness>, [Client; 3]) {
-    let (brokers, mut clients) = three(shown).await;
+async fn with_one_batch(advertised: &str) -> (Vec<Harness>, [Client; 3]) {
+    let (brokers, mut clients) = three_brokers(advertised).await;
     assert_eq!(
         create(&mut clients[1], assigned("t", &[(0, &[2, 3])])).await,
         None
@@ -272,14 +275,14 @@ async fn with_one_batch(shown: &str) -> (Vec<Harness>, [Client; 3]) {
     }
     let batch = builder.build().unwrap().bytes().clone();
     assert_eq!(produce(&mut clients[1], "t", &[batch]).await, [(0, 0)]);
-    wait(&brokers[0], "t", is_settled).await;
+    wait_for_partitions(&brokers[0], "t", is_settled).await;
     (brokers, clients)
 }
 
 /// Returns for each log directory whether it holds topic data.
 async fn holds_records(kafka: &mut Client) -> Vec<bool> {
     let request = DescribeLogDirsRequest::default().with_topics(None);
-    let dirs = kafka.ask(4, &request).await.results;
+    let dirs = kafka.call(4, &request).await.results;
     assert!(
         dirs.iter()
             .all(|it| it.error_code == 0 && it.total_bytes > 0)
@@ -299,7 +302,7 @@ async fn producers(kafka: &mut Client) -> Result<Vec<(i64, i32, i32)>, Code> {
         .with_name(topic_name("t"))
         .with_partition_indexes(vec![0]);
     let response = kafka
-        .ask(
+        .call(
             0,
             &DescribeProducersRequest::default().with_topics(vec![topic]),
         )
@@ -330,6 +333,6 @@ async fn one_address_reports_the_replicas_of_all_brokers() {
     assert_eq!(holds_records(&mut kafka).await, [false, true, true]);
     assert_eq!(producers(&mut kafka).await, Ok(vec![(7, 3, 1)]));
     let request = CreateTopicsRequest::default().with_topics(vec![assigned("u", &[(0, &[0])])]);
-    let created = kafka.ask(7, &request).await.topics.remove(0);
+    let created = kafka.call(7, &request).await.topics.remove(0);
     assert_eq!((created.error_code, created.replication_factor), (0, 3));
 }

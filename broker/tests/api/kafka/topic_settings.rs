@@ -6,7 +6,7 @@ use headwater_proto::v1;
 use headwater_record::{BatchBuilder, Compression, Record};
 use prost_types::FieldMask;
 
-use super::configs::{INVALID_CONFIG, SET, TOPIC, alter, create, own, replace};
+use super::configs::{INVALID_CONFIG, SET, TOPIC, alter, create, overridden, replace};
 use super::{Client, LISTEN, produce, start};
 use crate::old_data::fixture;
 use crate::{Harness, batch};
@@ -16,11 +16,15 @@ const LONG: i128 = i64::MAX as i128;
 const NO_LIMIT: &str = "9223372036854775807";
 
 /// Sets one value and asserts how it is then described. `None` expects a rejection.
-async fn check(kafka: &mut Client, key: &str, value: &str, shown: Option<&str>) {
+async fn check(kafka: &mut Client, key: &str, value: &str, described: Option<&str>) {
     let code = replace(kafka, "t", &[(key, Some(value))]).await;
-    assert_eq!(code, shown.map_or(INVALID_CONFIG, |_| 0), "{key}={value:?}");
-    if let Some(shown) = shown {
-        assert_eq!(own(kafka, "t").await, [format!("{key}={shown}")]);
+    assert_eq!(
+        code,
+        described.map_or(INVALID_CONFIG, |_| 0),
+        "{key}={value:?}"
+    );
+    if let Some(described) = described {
+        assert_eq!(overridden(kafka, "t").await, [format!("{key}={described}")]);
     }
 }
 
@@ -55,19 +59,19 @@ async fn every_number_has_kafkas_range() {
     ] {
         for number in [min - 1, min, min + 1, max, max + 1] {
             let value = number.to_string();
-            let shown = (min..=max).contains(&number).then_some(&*value);
-            check(&mut kafka, key, &value, shown).await;
+            let described = (min..=max).contains(&number).then_some(&*value);
+            check(&mut kafka, key, &value, described).await;
         }
     }
 }
 
 #[tokio::test]
-async fn values_are_read_and_shown_with_kafkas_spelling() {
+async fn values_are_parsed_and_described_with_kafkas_spelling() {
     const RATIO: &str = "min.cleanable.dirty.ratio";
     const THROTTLED: &str = "follower.replication.throttled.replicas";
     let (_harness, mut kafka) = start(&[]).await;
     create(&mut kafka, "t", &[]).await;
-    for (key, value, shown) in [
+    for (key, value, described) in [
         ("retention.ms", "\t+05\n", Some("5")),
         ("retention.ms", "-0", Some("0")),
         ("retention.ms", "5.0", None),
@@ -106,7 +110,7 @@ async fn values_are_read_and_shown_with_kafkas_spelling() {
         (THROTTLED, "*,0:1", None),
         (THROTTLED, "0:", None),
     ] {
-        check(&mut kafka, key, value, shown).await;
+        check(&mut kafka, key, value, described).await;
     }
     let lags = [
         ("min.compaction.lag.ms", "10"),
@@ -117,7 +121,7 @@ async fn values_are_read_and_shown_with_kafkas_spelling() {
 
 /// Kafka accepts both.
 #[tokio::test]
-async fn a_promise_that_cannot_be_kept_is_rejected_by_its_kafka_key() {
+async fn an_unsupported_value_is_rejected_with_its_kafka_key() {
     let (_harness, mut kafka) = start(&[]).await;
     for (key, value) in [
         ("message.timestamp.type", "LogAppendTime"),
@@ -133,27 +137,22 @@ async fn a_promise_that_cannot_be_kept_is_rejected_by_its_kafka_key() {
 }
 
 async fn get(harness: &mut Harness, name: &str) -> v1::Topic {
-    let response = harness
-        .topics
-        .get_topic(message!(GetTopicRequest { name: name }));
+    let response = harness.topics.get_topic(message!(GetTopicRequest { name }));
     response.await.unwrap().into_inner().topic.unwrap()
 }
 
 async fn update(harness: &mut Harness, config: v1::TopicConfig, paths: &[&str]) {
-    let topic = message!(Topic {
-        name: "t",
-        config: config
-    });
+    let topic = message!(Topic { name: "t", config });
     let paths = paths.iter().map(|path| (*path).to_owned()).collect();
     let request = message!(UpdateTopicRequest {
-        topic: topic,
+        topic,
         update_mask: FieldMask { paths }
     });
     harness.topics.update_topic(request).await.unwrap();
 }
 
 #[tokio::test]
-async fn a_native_change_keeps_the_hints_and_replaces_only_what_it_names() {
+async fn a_native_update_keeps_the_hints_and_replaces_only_masked_fields() {
     let (mut harness, mut kafka) = start(&[]).await;
     let configs = [
         ("compression.type", "lz4"),
@@ -185,7 +184,7 @@ async fn a_native_change_keeps_the_hints_and_replaces_only_what_it_names() {
         "retention.ms=5000",
         "segment.ms=60000",
     ];
-    assert_eq!(own(&mut kafka, "t").await, expected);
+    assert_eq!(overridden(&mut kafka, "t").await, expected);
 
     // The operator resets the settings that its resource does not declare, after which there is no
     // further drift.
@@ -196,7 +195,7 @@ async fn a_native_change_keeps_the_hints_and_replaces_only_what_it_names() {
     );
     let harness = harness.restart(&[LISTEN]).await;
     let mut kafka = Client::connect(&harness).await;
-    assert_eq!(own(&mut kafka, "t").await, ["compression.type=lz4"]);
+    assert_eq!(overridden(&mut kafka, "t").await, ["compression.type=lz4"]);
 }
 
 #[tokio::test]
@@ -234,7 +233,7 @@ async fn a_minimum_isr_above_the_replication_factor_does_not_stop_writes() {
     assert_eq!(produce(&mut kafka, "t", &sent).await, [(0, 0)]);
 }
 
-fn stamped(timestamps: &[i64]) -> Bytes {
+fn batch_with_timestamps(timestamps: &[i64]) -> Bytes {
     let mut builder = BatchBuilder::new(Compression::Gzip);
     for &timestamp_ms in timestamps {
         builder
@@ -257,7 +256,7 @@ async fn both_timestamp_limits_are_enforced_as_given() {
     ];
     create(&mut kafka, "t", &configs).await;
     let now = get(&mut harness, "t").await.create_time_ms;
-    let sent = [&[now, 5, now][..], &[now], &[-1], &[i64::MAX]].map(stamped);
+    let sent = [&[now, 5, now][..], &[now], &[-1], &[i64::MAX]].map(batch_with_timestamps);
     let expected = [(INVALID_TIMESTAMP, -1), (0, 0), (0, 1), (0, 2)];
     assert_eq!(produce(&mut kafka, "t", &sent).await, expected);
 }
@@ -267,7 +266,10 @@ async fn an_old_cluster_raises_its_feature_level_for_the_first_value_that_needs_
     let settings = [LISTEN, ("form", "false")];
     let harness = Harness::start_on(fixture("data-0.1-level-3"), &settings).await;
     let mut kafka = Client::connect(&harness).await;
-    assert_eq!(own(&mut kafka, "kept").await, ["cleanup.policy=compact"]);
+    assert_eq!(
+        overridden(&mut kafka, "kept").await,
+        ["cleanup.policy=compact"]
+    );
     for (value, level) in [("5", 3), (NO_LIMIT, KAFKA_LEVEL)] {
         let changes = [("retention.ms", SET, Some(value))];
         assert_eq!(alter(&mut kafka, TOPIC, "kept", &changes).await, 0);
@@ -277,9 +279,9 @@ async fn an_old_cluster_raises_its_feature_level_for_the_first_value_that_needs_
 
 /// Kafka rejects it. MirrorMaker 2 copies it from a tiered topic, and would stall.
 #[tokio::test]
-async fn tiering_without_a_tier_is_accepted_and_not_shown() {
+async fn tiering_without_a_tier_is_accepted_and_not_described() {
     let (_harness, mut kafka) = start(&[]).await;
     create(&mut kafka, "t", &[]).await;
     let code = replace(&mut kafka, "t", &[("remote.storage.enable", Some("true"))]).await;
-    assert_eq!((code, own(&mut kafka, "t").await), (0, Vec::new()));
+    assert_eq!((code, overridden(&mut kafka, "t").await), (0, Vec::new()));
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_broker::restore::{RestoreOptions, Testing, restore};
+use headwater_broker::restore::{RestoreOptions, TestHooks, restore};
 use headwater_log::PartitionKey;
 use headwater_proto::v1::position::Position;
 use headwater_record::{LeaderEpoch, Offset};
@@ -17,7 +17,7 @@ use super::harness::{Bucket, TestBroker, batch_values};
 fn adopting(bucket: &Bucket, dir: &TempDir) -> RestoreOptions {
     RestoreOptions {
         adopt: true,
-        testing: Testing {
+        testing: TestHooks {
             adopt_wait: Some(Duration::from_millis(100)),
             stop_before: None,
         },
@@ -37,7 +37,7 @@ async fn filled(bucket: &Bucket) -> TestBroker {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_adopted_cluster_writes_no_more_and_its_garbage_goes_after_the_grace() {
+async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_grace_period() {
     let bucket = Bucket::new();
     let mut old = filled(&bucket).await;
     let id = old.topic_id("t").await;
@@ -115,16 +115,16 @@ async fn an_adopted_cluster_writes_no_more_and_its_garbage_goes_after_the_grace(
         .unwrap();
     let watch = FenceWatch::default();
     watch.update_members(Members::single_broker());
-    let own = Owner {
+    let owner = Owner {
         // Broker ids are not reused: the restored cluster continues after the old one's.
         broker: 2,
         epoch: u64::MAX,
         process: Uuid::new_v4(),
     };
-    watch.take_over(&tier, own).await.unwrap();
+    watch.take_over(&tier, owner).await.unwrap();
     tokio::time::sleep(Duration::from_millis(50)).await;
     let before = bucket.objects();
-    let sweep = |grace_ms| GcJob {
+    let gc_job = |grace_ms| GcJob {
         key,
         as_of_ms: 0,
         keep: vec![head],
@@ -134,27 +134,27 @@ async fn an_adopted_cluster_writes_no_more_and_its_garbage_goes_after_the_grace(
         clock: Uuid::new_v4(),
     };
     let young = tier
-        .collect_garbage(&sweep(600_000), &watch, &|| 0)
+        .collect_garbage(&gc_job(600_000), &watch, &|| 0)
         .await
         .unwrap();
     assert_eq!(young.deleted, 0);
     assert!(young.waiting > 1, "{young:?}");
     assert_eq!(bucket.objects(), before);
     let old_enough = tier
-        .collect_garbage(&sweep(1), &watch, &|| 0)
+        .collect_garbage(&gc_job(1), &watch, &|| 0)
         .await
         .unwrap();
     assert_eq!(old_enough.deleted, young.waiting);
     assert_eq!(bucket.keys(&garbage), [""; 0]);
     let of_partition = keys::partition_prefix(report.cluster_id, key);
-    let named = report.topics[0].partitions[0].objects as usize;
-    assert_eq!(bucket.keys(&of_partition).len(), named);
+    let referenced = report.topics[0].partitions[0].objects as usize;
+    assert_eq!(bucket.keys(&of_partition).len(), referenced);
     assert_eq!(new.values("t", 0).await, batch_values(0..end as usize / 10));
     new.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_truncated_object_is_found_and_costs_its_own_records_alone() {
+async fn a_truncated_object_is_detected_and_loses_only_its_own_records() {
     let bucket = Bucket::new();
     let mut old = filled(&bucket).await;
     let prefix = format!(
@@ -178,14 +178,14 @@ async fn a_truncated_object_is_found_and_costs_its_own_records_alone() {
     let lost = Position::Offset(problem.end_offset as i64 - 1);
     let data = new.fetch("t", 0, lost).await.unwrap();
     assert!(data.error.is_some(), "{data:?}");
-    let behind = Position::Offset(problem.end_offset as i64);
-    let data = new.fetch("t", 0, behind).await.unwrap();
+    let after = Position::Offset(problem.end_offset as i64);
+    let data = new.fetch("t", 0, after).await.unwrap();
     assert_eq!(data.records[0].offset, problem.end_offset as i64);
     new.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_altered_object_is_found_when_checksums_are_asked_for() {
+async fn an_altered_object_is_detected_when_checksums_are_requested() {
     let bucket = Bucket::new();
     let mut old = filled(&bucket).await;
     let prefix = format!(
@@ -212,7 +212,7 @@ async fn an_altered_object_is_found_when_checksums_are_asked_for() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_whose_manifest_is_gone_is_not_adopted_and_not_fenced() {
+async fn a_cluster_with_a_missing_manifest_is_neither_adopted_nor_fenced() {
     let bucket = Bucket::new();
     let mut old = filled(&bucket).await;
     let cluster = old.cluster_id().await;

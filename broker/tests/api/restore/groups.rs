@@ -6,7 +6,7 @@ use headwater_proto::v1;
 use super::harness::{Bucket, TestBroker};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_group_goes_on_where_it_was_and_not_behind_what_was_restored() {
+async fn a_group_resumes_at_its_offsets_clamped_to_the_restored_records() {
     let bucket = Bucket::new();
     let mut old = TestBroker::start(&bucket).await;
     old.create("orders", 2).await;

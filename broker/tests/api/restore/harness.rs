@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use headwater_broker::Running;
 use headwater_broker::config::Settings;
-use headwater_broker::restore::Testing;
+use headwater_broker::restore::TestHooks;
 use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
@@ -120,7 +120,7 @@ pub(crate) struct TestBroker {
     /// The directory of its tier.
     bucket: PathBuf,
     /// The data directory, if this broker owns it. It is removed on drop.
-    _own: Option<TempDir>,
+    _temp_dir: Option<TempDir>,
     producer: ProducerServiceClient<Channel>,
     consumer: ConsumerServiceClient<Channel>,
     topics: TopicServiceClient<Channel>,
@@ -136,11 +136,11 @@ pub(crate) async fn start(
     form: bool,
     more: &[(&str, &str)],
 ) -> anyhow::Result<Running> {
-    start_changed(dir, bucket, form, more, |_| {}).await
+    start_with_overrides(dir, bucket, form, more, |_| {}).await
 }
 
 /// Like `start`, with settings that a configuration file does not allow.
-async fn start_changed(
+async fn start_with_overrides(
     dir: &Path,
     bucket: &Bucket,
     form: bool,
@@ -168,8 +168,8 @@ async fn start_changed(
 }
 
 /// Test options that skip the wait after fencing.
-pub(crate) fn no_wait() -> Testing {
-    Testing {
+pub(crate) fn no_wait() -> TestHooks {
+    TestHooks {
         adopt_wait: Some(Duration::ZERO),
         stop_before: None,
     }
@@ -189,13 +189,13 @@ impl TestBroker {
             offsets: offsets.collect(),
             ..v1::CommitOffsetsRequest::default()
         };
-        let answer = self.groups.clone().commit_offsets(request).await.unwrap();
-        let refused = answer
+        let response = self.groups.clone().commit_offsets(request).await.unwrap();
+        let rejected = response
             .into_inner()
             .offsets
             .into_iter()
             .find_map(|it| it.error);
-        assert_eq!(refused, None);
+        assert_eq!(rejected, None);
     }
 
     /// Returns a group's committed offsets.
@@ -204,25 +204,25 @@ impl TestBroker {
             group: group.to_owned(),
             ..v1::FetchOffsetsRequest::default()
         };
-        let answer = self.groups.clone().fetch_offsets(request).await.unwrap();
-        answer.into_inner().offsets
+        let response = self.groups.clone().fetch_offsets(request).await.unwrap();
+        response.into_inner().offsets
     }
 
     /// Starts a new cluster.
     pub(crate) async fn start(bucket: &Bucket) -> TestBroker {
-        TestBroker::start_changed(bucket, |_| {}).await
+        TestBroker::start_with_overrides(bucket, |_| {}).await
     }
 
     /// Starts a new cluster with settings that a configuration file does not allow.
-    pub(crate) async fn start_changed(
+    pub(crate) async fn start_with_overrides(
         bucket: &Bucket,
         change: impl FnOnce(&mut Settings),
     ) -> TestBroker {
-        let own = tempfile::tempdir().unwrap();
-        let running = start_changed(own.path(), bucket, true, &[], change);
+        let temp_dir = tempfile::tempdir().unwrap();
+        let running = start_with_overrides(temp_dir.path(), bucket, true, &[], change);
         let running = running.await.unwrap();
-        let dir = own.path().to_owned();
-        TestBroker::of(running, dir, bucket, Some(own)).await
+        let dir = temp_dir.path().to_owned();
+        TestBroker::connect(running, dir, bucket, Some(temp_dir)).await
     }
 
     /// Starts a broker on a restored directory.
@@ -232,20 +232,21 @@ impl TestBroker {
         more: &[(&str, &str)],
     ) -> TestBroker {
         let running = start(&dir, bucket, false, more).await.unwrap();
-        TestBroker::of(running, dir, bucket, None).await
+        TestBroker::connect(running, dir, bucket, None).await
     }
 
     /// On a restored directory, with no memory for groups.
     pub(crate) async fn start_without_group_memory(dir: PathBuf, bucket: &Bucket) -> TestBroker {
-        let running = start_changed(&dir, bucket, false, &[], |it| it.memory.groups_bytes = 0);
-        TestBroker::of(running.await.unwrap(), dir, bucket, None).await
+        let running =
+            start_with_overrides(&dir, bucket, false, &[], |it| it.memory.groups_bytes = 0);
+        TestBroker::connect(running.await.unwrap(), dir, bucket, None).await
     }
 
-    async fn of(
+    async fn connect(
         running: Running,
         dir: PathBuf,
         bucket: &Bucket,
-        own: Option<TempDir>,
+        temp_dir: Option<TempDir>,
     ) -> TestBroker {
         let address = format!("http://{}", running.client_address());
         let channel = Channel::from_shared(address)
@@ -257,7 +258,7 @@ impl TestBroker {
             running,
             dir,
             bucket: bucket.path(""),
-            _own: own,
+            _temp_dir: temp_dir,
             producer: ProducerServiceClient::new(channel.clone()),
             consumer: ConsumerServiceClient::new(channel.clone())
                 .max_decoding_message_size(usize::MAX),
@@ -273,21 +274,24 @@ impl TestBroker {
     }
 
     pub(crate) async fn restart(self, bucket: &Bucket) -> TestBroker {
-        self.restart_changed(bucket, |_| {}).await
+        self.restart_with_overrides(bucket, |_| {}).await
     }
 
-    pub(crate) async fn restart_changed(
+    pub(crate) async fn restart_with_overrides(
         self,
         bucket: &Bucket,
         change: impl FnOnce(&mut Settings),
     ) -> TestBroker {
         let TestBroker {
-            running, dir, _own, ..
+            running,
+            dir,
+            _temp_dir: temp_dir,
+            ..
         } = self;
         running.stop().await.unwrap();
-        let running = start_changed(&dir, bucket, false, &[], change);
+        let running = start_with_overrides(&dir, bucket, false, &[], change);
         let running = running.await.unwrap();
-        TestBroker::of(running, dir, bucket, _own).await
+        TestBroker::connect(running, dir, bucket, temp_dir).await
     }
 
     pub(crate) async fn create(&mut self, name: &str, partitions: i32) {
@@ -332,13 +336,13 @@ impl TestBroker {
 
     pub(crate) async fn cluster_id(&mut self) -> String {
         let request = v1::GetClusterRequest::default();
-        let answer = self
+        let response = self
             .cluster
             .get_cluster(request)
             .await
             .unwrap()
             .into_inner();
-        answer.cluster_id
+        response.cluster_id
     }
 
     pub(crate) async fn findings(&mut self) -> Vec<String> {
@@ -353,13 +357,13 @@ impl TestBroker {
 
     pub(crate) async fn init_producer(&mut self) -> i64 {
         let request = v1::InitProducerRequest::default();
-        let answer = self
+        let response = self
             .producer
             .init_producer(request)
             .await
             .unwrap()
             .into_inner();
-        answer.producer.unwrap().id
+        response.producer.unwrap().id
     }
 
     /// Produces batch `number` as `producer`. Its values match their offsets if batches are
@@ -409,8 +413,8 @@ impl TestBroker {
             batch: builder.build().unwrap().bytes().clone(),
             ..v1::ProduceRequest::default()
         };
-        let answer = self.producer.produce(request).await?.into_inner();
-        Ok(answer.acks[0].clone())
+        let response = self.producer.produce(request).await?.into_inner();
+        Ok(response.acks[0].clone())
     }
 
     pub(crate) async fn delete_records(&mut self, topic: &str, partition: i32, before: i64) {
@@ -447,13 +451,13 @@ impl TestBroker {
         let request = v1::ListPartitionsRequest {
             topic: topic.to_owned(),
         };
-        let answer = self
+        let response = self
             .topics
             .list_partitions(request)
             .await
             .unwrap()
             .into_inner();
-        let found = answer
+        let found = response
             .partitions
             .iter()
             .find(|found| found.partition == partition);

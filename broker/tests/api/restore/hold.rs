@@ -15,7 +15,7 @@ use super::harness::{self, Bucket, TestBroker, batch_values};
 const BATCHES: usize = 60;
 
 /// Sets a grace period shorter than a configuration file allows.
-fn hasty(settings: &mut Settings) {
+fn short_gc(settings: &mut Settings) {
     let tier = settings.tier.as_mut().unwrap();
     tier.gc_grace = Duration::from_secs(2);
     tier.gc_interval = Duration::from_secs(2);
@@ -23,7 +23,7 @@ fn hasty(settings: &mut Settings) {
 
 /// Starts a cluster with the topics `kept` and `gone`.
 async fn filled(bucket: &Bucket) -> TestBroker {
-    let mut old = TestBroker::start_changed(bucket, hasty).await;
+    let mut old = TestBroker::start_with_overrides(bucket, short_gc).await;
     for topic in ["kept", "gone"] {
         old.create(topic, 1).await;
         for number in 0..BATCHES {
@@ -34,7 +34,7 @@ async fn filled(bucket: &Bucket) -> TestBroker {
     old
 }
 
-fn beside(bucket: &Bucket, dir: &TempDir) -> RestoreOptions {
+fn restore_options(bucket: &Bucket, dir: &TempDir) -> RestoreOptions {
     RestoreOptions::new(&bucket.url(), dir.path().join("new"))
 }
 
@@ -45,12 +45,12 @@ fn end_of(report: &RestoreReport, topic: usize) -> usize {
 const WAIT: Wait = Wait::seconds(60).every_ms(100);
 
 #[tokio::test(flavor = "multi_thread")]
-async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_restored_one_names()
-{
+async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_restored_one_references()
+ {
     let bucket = Bucket::new();
     let old = filled(&bucket).await;
     let dir = tempfile::tempdir().unwrap();
-    let report = restore(beside(&bucket, &dir)).await.unwrap();
+    let report = restore(restore_options(&bucket, &dir)).await.unwrap();
     let (gone_end, kept_end) = (end_of(&report, 0), end_of(&report, 1));
     assert_eq!(report.topics[1].topic, "default/kept");
     assert!(gone_end > 30 && kept_end > 30);
@@ -62,10 +62,10 @@ async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_r
 
     // A check from before the hold stays valid for half a minute, which exceeds this test's grace
     // period. Restart the broker, so that it checks again before it deletes anything.
-    let mut old = old.restart_changed(&bucket, hasty).await;
-    let named = |topic: &str| format!("{cluster}/{topic}/0/0000");
+    let mut old = old.restart_with_overrides(&bucket, short_gc).await;
+    let segment_prefix = |topic: &str| format!("{cluster}/{topic}/0/0000");
     let (kept, gone) = (old.topic_id("kept").await, old.topic_id("gone").await);
-    let before = [named(&kept), named(&gone)].map(|prefix| bucket.keys(&prefix));
+    let before = [segment_prefix(&kept), segment_prefix(&gone)].map(|prefix| bucket.keys(&prefix));
     old.delete_records("kept", 0, 300).await;
     old.retain_bytes("kept", 128 << 10).await;
     old.delete_topic("gone").await;
@@ -79,7 +79,10 @@ async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_r
     .await;
     // Several grace periods and garbage collections pass.
     tokio::time::sleep(Duration::from_secs(9)).await;
-    for (prefix, before) in [named(&kept), named(&gone)].iter().zip(&before) {
+    for (prefix, before) in [segment_prefix(&kept), segment_prefix(&gone)]
+        .iter()
+        .zip(&before)
+    {
         let after = bucket.keys(prefix);
         assert!(before.iter().all(|key| after.contains(key)), "{prefix}");
     }
@@ -88,7 +91,7 @@ async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_r
         old.fill("kept", 0, number).await;
     }
     old.settle(&["kept"]).await;
-    assert!(bucket.keys(&named(&kept)).len() > before[0].len());
+    assert!(bucket.keys(&segment_prefix(&kept)).len() > before[0].len());
 
     let mut new = TestBroker::start_on(dir.path().join("new"), &bucket, &[]).await;
     assert_eq!(new.values("kept", 0).await, batch_values(0..kept_end));
@@ -105,11 +108,11 @@ async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_r
     let error = release(options(Uuid::nil())).await.unwrap_err().to_string();
     assert!(error.contains(&holder.to_string()), "{error}");
     release(options(holder)).await.unwrap();
-    let mut old = old.restart_changed(&bucket, hasty).await;
+    let mut old = old.restart_with_overrides(&bucket, short_gc).await;
     WAIT.until("the garbage goes", async || {
-        let left = bucket.keys(&named(&kept));
+        let remaining = bucket.keys(&segment_prefix(&kept));
         bucket.keys(&format!("{cluster}/{gone}/")).is_empty()
-            && before[0].iter().any(|key| !left.contains(key))
+            && before[0].iter().any(|key| !remaining.contains(key))
     })
     .await;
     assert!(!old.findings().await.contains(&"TIER_HELD".to_owned()));
@@ -117,7 +120,7 @@ async fn retention_and_deleted_topics_of_the_old_cluster_take_nothing_that_the_r
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_cluster_that_is_restored_twice_over_is_held_by_both_and_so_is_whose_objects_it_names() {
+async fn a_second_generation_restore_holds_every_cluster_whose_objects_it_references() {
     let bucket = Bucket::new();
     let first = filled(&bucket).await;
     first.stop().await;
@@ -131,13 +134,13 @@ async fn a_cluster_that_is_restored_twice_over_is_held_by_both_and_so_is_whose_o
     }
     broker.settle(&["kept"]).await;
     broker.stop().await;
-    let of = |cluster: Uuid, adopt: bool, name: &str| RestoreOptions {
+    let options_for = |cluster: Uuid, adopt: bool, name: &str| RestoreOptions {
         cluster: Some(cluster),
         adopt,
         testing: harness::no_wait(),
         ..RestoreOptions::new(&bucket.url(), dir.path().join(name))
     };
-    let third = restore(of(second.new_cluster_id, false, "3"))
+    let third = restore(options_for(second.new_cluster_id, false, "3"))
         .await
         .unwrap();
     let hold = |cluster, holder| format!("{cluster}/hold-{holder}");
@@ -155,7 +158,7 @@ async fn a_cluster_that_is_restored_twice_over_is_held_by_both_and_so_is_whose_o
     assert_eq!(holds(), expected);
 
     // A cluster whose objects another one holds cannot be adopted.
-    let error = restore(of(second.new_cluster_id, true, "4"))
+    let error = restore(options_for(second.new_cluster_id, true, "4"))
         .await
         .unwrap_err();
     let error = error.to_string();
@@ -176,7 +179,9 @@ async fn a_cluster_that_is_restored_twice_over_is_held_by_both_and_so_is_whose_o
         holder: third.new_cluster_id,
     };
     release(options).await.unwrap();
-    let fourth = restore(of(second.new_cluster_id, true, "4")).await.unwrap();
+    let fourth = restore(options_for(second.new_cluster_id, true, "4"))
+        .await
+        .unwrap();
     assert!(fourth.adopted);
     let held: Vec<Uuid> = fourth.holds.iter().map(|hold| hold.cluster_id).collect();
     assert_eq!(held, [second.cluster_id], "its objects are not adopted");

@@ -14,7 +14,7 @@ use headwater_broker::restore::{RestoreOptions, restore};
 use harness::{Bucket, TestBroker, batch_values, value};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn everything_up_to_the_tiers_end_is_there_and_goes_on_from_there() {
+async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_there() {
     let bucket = Bucket::new();
     let mut old = TestBroker::start(&bucket).await;
     old.create("orders", 2).await;
@@ -141,7 +141,7 @@ async fn everything_up_to_the_tiers_end_is_there_and_goes_on_from_there() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_old_cluster_beside_the_restored_one_harms_it_not_nor_is_harmed() {
+async fn the_old_and_the_restored_cluster_do_not_harm_each_other() {
     let bucket = Bucket::new();
     let mut old = TestBroker::start(&bucket).await;
     old.create("t", 1).await;

@@ -9,9 +9,9 @@ use headwater_tier::{bucket, keys};
 use uuid::Uuid;
 
 use super::harness::{Bucket, TestBroker, batch_values};
-use crate::s3_server::{Fault, S3Server, Strike};
+use crate::s3_server::{Fault, FaultKind, S3Server};
 
-async fn dry(bucket: &Bucket) -> anyhow::Result<RestoreReport> {
+async fn dry_run(bucket: &Bucket) -> anyhow::Result<RestoreReport> {
     let dir = tempfile::tempdir().unwrap();
     let data_dir = dir.path().join("new");
     let options = RestoreOptions {
@@ -42,7 +42,7 @@ fn ends(report: &RestoreReport) -> Vec<(&str, Vec<u64>)> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_old_a_damaged_and_no_snapshot_find_the_same_topics_and_records() {
+async fn a_stale_damaged_or_missing_snapshot_restores_the_same_topics_and_records() {
     let bucket = Bucket::new();
     let mut old = TestBroker::start(&bucket).await;
     old.create("a", 2).await;
@@ -60,24 +60,29 @@ async fn an_old_a_damaged_and_no_snapshot_find_the_same_topics_and_records() {
     old.settle(&["a", "b"]).await;
     old.stop().await;
 
-    let whole = dry(&bucket).await.unwrap();
-    assert_eq!(whole.topics.len(), 2);
-    assert!(ends(&whole)[0].1[1] > 100);
-    assert!(whole.topics.iter().all(|topic| !topic.newer_than_snapshot));
+    let complete = dry_run(&bucket).await.unwrap();
+    assert_eq!(complete.topics.len(), 2);
+    assert!(ends(&complete)[0].1[1] > 100);
+    assert!(
+        complete
+            .topics
+            .iter()
+            .all(|topic| !topic.newer_than_snapshot)
+    );
 
     let newest = snapshots().pop().unwrap();
     bucket.truncate(&newest);
-    let older = dry(&bucket).await.unwrap();
-    assert_eq!(ends(&older), ends(&whole));
+    let older = dry_run(&bucket).await.unwrap();
+    assert_eq!(ends(&older), ends(&complete));
     assert_eq!(older.unread_objects[0].object, newest);
-    assert!(older.snapshot_revision < whole.snapshot_revision);
+    assert!(older.snapshot_revision < complete.snapshot_revision);
 
     for key in snapshots() {
         bucket.remove(&key);
     }
     std::fs::write(bucket.path(&early), early_bytes).unwrap();
-    let stale = dry(&bucket).await.unwrap();
-    assert_eq!(ends(&stale), ends(&whole));
+    let stale = dry_run(&bucket).await.unwrap();
+    assert_eq!(ends(&stale), ends(&complete));
     let newer: Vec<bool> = stale
         .topics
         .iter()
@@ -88,20 +93,20 @@ async fn an_old_a_damaged_and_no_snapshot_find_the_same_topics_and_records() {
 
     bucket.remove(&early);
     let dir = tempfile::tempdir().unwrap();
-    let alone = restore(RestoreOptions::new(&bucket.url(), dir.path().to_owned()))
+    let without_snapshot = restore(RestoreOptions::new(&bucket.url(), dir.path().to_owned()))
         .await
         .unwrap();
-    assert_eq!(ends(&alone), ends(&whole));
-    assert_eq!(alone.snapshot_revision, None);
+    assert_eq!(ends(&without_snapshot), ends(&complete));
+    assert_eq!(without_snapshot.snapshot_revision, None);
     let mut new = TestBroker::start_on(dir.path().to_owned(), &bucket, &[]).await;
-    let end = ends(&whole)[0].1[1] as usize;
+    let end = ends(&complete)[0].1[1] as usize;
     assert_eq!(new.values("a", 1).await, batch_values(0..end / 10));
     new.fill("a", 1, end / 10).await;
     new.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_topic_whose_objects_are_gone_was_deleted_after_the_snapshot() {
+async fn a_topic_without_objects_counts_as_deleted_after_the_snapshot() {
     let bucket = Bucket::new();
     let mut old = TestBroker::start(&bucket).await;
     old.create("kept", 1).await;
@@ -112,13 +117,13 @@ async fn a_topic_whose_objects_are_gone_was_deleted_after_the_snapshot() {
     for key in bucket.keys(&gone) {
         bucket.remove(&key);
     }
-    let report = dry(&bucket).await.unwrap();
+    let report = dry_run(&bucket).await.unwrap();
     assert_eq!(ends(&report), [("default/kept", vec![0])]);
     assert_eq!(report.vanished_topics[0].topic, "default/gone");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_manifest_of_the_highest_epoch_counts_even_if_it_was_never_committed() {
+async fn the_manifest_of_the_highest_epoch_wins_even_if_it_was_never_committed() {
     let bucket = Bucket::new();
     let mut old = TestBroker::start(&bucket).await;
     old.create("t", 1).await;
@@ -167,7 +172,7 @@ async fn the_manifest_of_the_highest_epoch_counts_even_if_it_was_never_committed
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_partition_without_a_manifest_begins_behind_what_it_had() {
+async fn a_partition_without_a_manifest_starts_after_its_former_records() {
     let bucket = Bucket::new();
     let mut old = TestBroker::start(&bucket).await;
     old.create("t", 2).await;
@@ -190,7 +195,7 @@ async fn a_partition_without_a_manifest_begins_behind_what_it_had() {
     let report = restore(RestoreOptions::new(&bucket.url(), dir.path().to_owned()))
         .await
         .unwrap();
-    let [lost, whole] = &report.topics[0].partitions[..] else {
+    let [lost, complete] = &report.topics[0].partitions[..] else {
         panic!("two partitions");
     };
     assert_eq!(
@@ -205,19 +210,19 @@ async fn a_partition_without_a_manifest_begins_behind_what_it_had() {
         ),
         (0, end)
     );
-    assert_eq!(whole.problems_total, 0);
+    assert_eq!(complete.problems_total, 0);
     let mut new = TestBroker::start_on(dir.path().to_owned(), &bucket, &[]).await;
     new.fill("t", 0, end as usize / 10).await;
     assert_eq!(
         new.values("t", 0).await,
         batch_values(end as usize / 10..end as usize / 10 + 1)
     );
-    assert_eq!(new.offsets("t", 1).await.1, whole.end_offset as i64);
+    assert_eq!(new.offsets("t", 1).await.1, complete.end_offset as i64);
     new.stop().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn of_several_clusters_one_must_be_named() {
+async fn with_several_clusters_one_must_be_named() {
     let bucket = Bucket::new();
     let mut ids = Vec::new();
     for topics in 1..=2 {
@@ -229,7 +234,7 @@ async fn of_several_clusters_one_must_be_named() {
         ids.push(broker.cluster_id().await);
         broker.stop().await;
     }
-    let error = dry(&bucket).await.unwrap_err().to_string();
+    let error = dry_run(&bucket).await.unwrap_err().to_string();
     assert!(error.contains("--cluster"), "{error}");
     assert!(
         error.contains(&format!("{}: 1 topics, newest snapshot 20", ids[0])),
@@ -252,27 +257,35 @@ async fn of_several_clusters_one_must_be_named() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_wrong_url_and_a_directory_in_use_are_refused_with_a_remedy() {
+async fn a_wrong_url_and_a_directory_in_use_are_rejected_with_a_remedy() {
     let bucket = Bucket::new();
     let dir = tempfile::tempdir().unwrap();
-    let at = |url: &str, dir: &Path| {
+    let restore_error = |url: &str, dir: &Path| {
         let options = RestoreOptions::new(url, dir.to_owned());
         async move { format!("{:#}", restore(options).await.unwrap_err()) }
     };
-    let error = at(&bucket.url(), dir.path()).await;
+    let error = restore_error(&bucket.url(), dir.path()).await;
     assert!(error.contains("there is no cluster in fs://"), "{error}");
     let absent = bucket.path("absent");
-    let error = at(&format!("fs://{}", absent.display()), dir.path()).await;
+    let error = restore_error(&format!("fs://{}", absent.display()), dir.path()).await;
     assert!(error.contains("there is no directory"), "{error}");
     assert!(!absent.exists());
-    assert!(at("fs:", dir.path()).await.contains("fs:///OLD/DATA/tier"));
-    assert!(at("s4://b", dir.path()).await.contains("unknown scheme"));
+    assert!(
+        restore_error("fs:", dir.path())
+            .await
+            .contains("fs:///OLD/DATA/tier")
+    );
+    assert!(
+        restore_error("s4://b", dir.path())
+            .await
+            .contains("unknown scheme")
+    );
 
     let mut old = TestBroker::start(&bucket).await;
     old.create("t", 1).await;
     old.settle(&["t"]).await;
     std::fs::write(dir.path().join("note.txt"), "mine").unwrap();
-    let error = at(&bucket.url(), dir.path()).await;
+    let error = restore_error(&bucket.url(), dir.path()).await;
     assert!(
         error.contains("is not empty (it contains note.txt)"),
         "{error}"
@@ -282,22 +295,26 @@ async fn a_wrong_url_and_a_directory_in_use_are_refused_with_a_remedy() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_store_that_cannot_be_read_is_told_with_its_own_word_and_what_to_do() {
+async fn an_unreadable_store_is_reported_with_its_own_error_and_a_remedy() {
     let server = S3Server::start().await;
     let credentials = tempfile::tempdir().unwrap();
     server.write_credentials(credentials.path());
     let dir = tempfile::tempdir().unwrap();
     let cases = [
         (
-            Strike::Says("NoSuchBucket"),
+            FaultKind::ErrorCode("NoSuchBucket"),
             "NoSuchBucket",
             "correct tier.url",
         ),
-        (Strike::Page, "received a web page", "correct tier.url"),
-        (Strike::Denied, "AccessDenied", "check the credentials"),
+        (
+            FaultKind::HtmlPage,
+            "received a web page",
+            "correct tier.url",
+        ),
+        (FaultKind::Denied, "AccessDenied", "check the credentials"),
     ];
-    for (strike, word, remedy) in cases {
-        server.inject(Fault::every(strike));
+    for (fault, word, remedy) in cases {
+        server.inject(Fault::every(fault));
         let options = RestoreOptions {
             credentials_dir: Some(credentials.path().to_owned()),
             dry_run: true,

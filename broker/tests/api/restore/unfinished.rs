@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use headwater_broker::restore::{RestoreOptions, Step, Testing, restore};
+use headwater_broker::restore::{RestoreOptions, Step, TestHooks, restore};
 
 use super::harness::{self, Bucket, TestBroker, batch_values};
 
@@ -32,18 +32,18 @@ async fn a_restore_that_stopped_anywhere_is_finished_by_the_same_command() {
         let data_dir = dir.path().join(number.to_string());
         let options = |stop_before| RestoreOptions {
             cluster: Some(cluster.parse().unwrap()),
-            testing: Testing {
+            testing: TestHooks {
                 adopt_wait: None,
                 stop_before,
             },
             ..RestoreOptions::new(&bucket.url(), data_dir.clone())
         };
         restore(options(Some(step))).await.unwrap_err();
-        let refused = harness::start(&data_dir, &bucket, true, &[]).await;
-        let refused = format!("{:#}", refused.err().expect("it is not finished"));
+        let rejected = harness::start(&data_dir, &bucket, true, &[]).await;
+        let rejected = format!("{:#}", rejected.err().expect("it is not finished"));
         assert!(
-            refused.contains("run it again: headwater restore --from"),
-            "{refused}"
+            rejected.contains("run it again: headwater restore --from"),
+            "{rejected}"
         );
 
         let adopt = RestoreOptions {
@@ -75,7 +75,7 @@ async fn a_restore_that_stopped_anywhere_is_finished_by_the_same_command() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_own_fence_of_an_unfinished_adoption_is_no_hindrance() {
+async fn an_unfinished_adoption_is_not_blocked_by_its_own_fence() {
     let bucket = Bucket::new();
     let mut old = TestBroker::start(&bucket).await;
     old.create("t", 1).await;
@@ -87,7 +87,7 @@ async fn the_own_fence_of_an_unfinished_adoption_is_no_hindrance() {
     let dir = tempfile::tempdir().unwrap();
     let options = |stop_before| RestoreOptions {
         adopt: true,
-        testing: Testing {
+        testing: TestHooks {
             adopt_wait: Some(Duration::from_millis(10)),
             stop_before,
         },

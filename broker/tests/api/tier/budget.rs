@@ -2,19 +2,19 @@
 //! not need the tier.
 
 use headwater_broker::config::Settings;
-use headwater_broker::limits::COLD_BUDGET_PART;
+use headwater_broker::limits::COLD_BUDGET_DIVISOR;
 
-use super::outage::hot_path_goes_on;
+use super::outage::assert_hot_path_works;
 use super::*;
-use crate::s3_server::{Fault, Strike};
+use crate::s3_server::{Fault, FaultKind};
 
 /// The response budget. It fits one fetch of the default size, or a few smaller ones.
 const FETCH_BYTES: u64 = 24 << 20;
 
 /// The size that each reader requests.
-const ASKED_BYTES: i32 = 1 << 20;
+const REQUESTED_BYTES: i32 = 1 << 20;
 
-fn short_of_memory(settings: &mut Settings) {
+fn limit_fetch_memory(settings: &mut Settings) {
     settings.memory.fetch_bytes = FETCH_BYTES;
 }
 
@@ -37,10 +37,10 @@ async fn with_little_memory(bucket: &Bucket, harness: Harness) -> Harness {
     let Harness { dir, broker, .. } = harness;
     broker.stop().await.unwrap();
     let settings = bucket.settings();
-    Harness::start_changed(dir, &borrowed(&settings), short_of_memory).await
+    Harness::start_with_overrides(dir, &borrowed(&settings), limit_fetch_memory).await
 }
 
-fn from_the_beginning(
+fn fetch_from_earliest(
     topic: &str,
     partitions: impl Iterator<Item = i32>,
     bytes: i32,
@@ -69,36 +69,36 @@ async fn readers(
     for n in 0..count {
         let mut reader = reader.clone();
         let partition = std::iter::once(n % partitions);
-        let request = from_the_beginning("t", partition, ASKED_BYTES);
+        let request = fetch_from_earliest("t", partition, REQUESTED_BYTES);
         reading.spawn(async move {
-            let answer = reader.fetch(request).await?;
-            Ok(answer.into_inner().partitions.remove(0))
+            let response = reader.fetch(request).await?;
+            Ok(response.into_inner().partitions.remove(0))
         });
     }
     reading
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn one_fetch_reads_many_partitions_of_the_tier_at_once_however_small_it_is() {
+async fn one_fetch_reads_many_tiered_partitions_concurrently_however_small_it_is() {
     const PARTITIONS: i32 = 24;
     const SLOW: Duration = Duration::from_millis(500);
     let bucket = Bucket::start().await;
     let mut harness = filled(&bucket, PARTITIONS).await;
-    for bytes in [0, ASKED_BYTES, 400_000] {
+    for bytes in [0, REQUESTED_BYTES, 400_000] {
         harness = bucket.restart(harness).await;
         bucket
             .server
-            .inject(Fault::every_of(Strike::Slow(SLOW), "GetObject"));
-        let asked = Instant::now();
-        let request = from_the_beginning("t", 0..PARTITIONS, bytes);
+            .inject(Fault::every_operation(FaultKind::Slow(SLOW), "GetObject"));
+        let started = Instant::now();
+        let request = fetch_from_earliest("t", 0..PARTITIONS, bytes);
         let all = harness.consumer.fetch(request).await.unwrap().into_inner();
         // Each partition needs at least a footer and a chunk.
-        let took = asked.elapsed();
+        let took = started.elapsed();
         assert!(took >= 2 * SLOW, "{took:?}: not cold");
-        let at_once = bucket.server.slow_at_once();
+        let concurrency = bucket.server.peak_slow_requests();
         assert!(
-            at_once >= PARTITIONS as usize / 3,
-            "{at_once} for {bytes} bytes"
+            concurrency >= PARTITIONS as usize / 3,
+            "{concurrency} for {bytes} bytes"
         );
         for data in &all.partitions {
             assert_eq!(data.error, None);
@@ -110,19 +110,19 @@ async fn one_fetch_reads_many_partitions_of_the_tier_at_once_however_small_it_is
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn produce_and_hot_reads_do_not_feel_many_readers_of_a_store_that_hangs() {
+async fn readers_of_a_hung_store_do_not_slow_down_produce_and_hot_reads() {
     const PARTITIONS: i32 = 16;
     let bucket = Bucket::start().await;
     let harness = filled(&bucket, PARTITIONS).await;
     let mut harness = with_little_memory(&bucket, harness).await;
     // None of this topic's segments is ever sealed.
     harness.create("hot", 1).await;
-    let usual = hot_path_goes_on(&mut harness, "hot", 0).await;
-    bucket.server.inject(Fault::every(Strike::Hang));
+    let usual = assert_hot_path_works(&mut harness, "hot", 0).await;
+    bucket.server.inject(Fault::every(FaultKind::Hang));
     let mut cold = readers(&harness, 64, PARTITIONS).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     for at in [100, 200, 300] {
-        let took = hot_path_goes_on(&mut harness, "hot", at).await;
+        let took = assert_hot_path_works(&mut harness, "hot", at).await;
         let bound = 3 * usual + Duration::from_secs(1);
         assert!(took < bound, "{took:?} instead of {usual:?}");
     }
@@ -136,7 +136,7 @@ async fn produce_and_hot_reads_do_not_feel_many_readers_of_a_store_that_hangs() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_many_cold_readers_hold_stays_within_their_part_of_the_memory() {
+async fn cold_readers_stay_within_their_share_of_the_memory() {
     const PARTITIONS: i32 = 20;
     const HELD: &str = "headwater_fetch_in_flight_bytes";
     let bucket = Bucket::start().await;
@@ -146,22 +146,22 @@ async fn what_many_cold_readers_hold_stays_within_their_part_of_the_memory() {
     harness.fill("hot", 0, 0..500).await;
     bucket
         .server
-        .inject(Fault::every_of(Strike::Hang, "GetObject"));
+        .inject(Fault::every_operation(FaultKind::Hang, "GetObject"));
     let mut cold = readers(&harness, 200, PARTITIONS).await;
     // By now all readers have tried the disk within the common budget, and the gauge has been
     // updated since.
     tokio::time::sleep(Duration::from_secs(3)).await;
-    let part = (FETCH_BYTES / COLD_BUDGET_PART) as f64;
-    let have_left_the_disk = async || (1.0..=part).contains(&harness.metric(HELD).await);
-    WAIT.until("they hold some of their part", have_left_the_disk)
+    let share = (FETCH_BYTES / COLD_BUDGET_DIVISOR) as f64;
+    let is_within_share = async || (1.0..=share).contains(&harness.metric(HELD).await);
+    WAIT.until("they hold some of their part", is_within_share)
         .await;
     for _ in 0..3 {
         let held = harness.metric(HELD).await;
-        assert!(0.0 < held && held <= part, "{held} of {part}");
+        assert!(0.0 < held && held <= share, "{held} of {share}");
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
     // The rest of the budget is available to other readers, in full.
-    let request = from_the_beginning("hot", 0..1, ASKED_BYTES);
+    let request = fetch_from_earliest("hot", 0..1, REQUESTED_BYTES);
     let hot = harness.consumer.fetch(request).await.unwrap().into_inner();
     assert_eq!(hot.partitions[0].records.len(), 500);
     assert!(cold.try_join_next().is_none(), "they all wait");

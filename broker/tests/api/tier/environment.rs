@@ -12,23 +12,23 @@ use super::*;
 
 /// Starts a server that responds to each request with the text that the closure returns for its
 /// number, counting from zero, until the test ends. Returns its address and request counter.
-async fn answering(
-    answer: impl Fn(usize) -> String + Send + 'static,
+async fn mock_http(
+    response: impl Fn(usize) -> String + Send + 'static,
 ) -> (String, Arc<AtomicUsize>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = format!("http://{}", listener.local_addr().unwrap());
-    let asked = Arc::new(AtomicUsize::new(0));
-    let count = asked.clone();
+    let requests = Arc::new(AtomicUsize::new(0));
+    let count = requests.clone();
     tokio::spawn(async move {
         loop {
             let (mut stream, _) = listener.accept().await.unwrap();
             // The request is small and arrives in one read.
             drop(stream.read(&mut [0; 16 << 10]).await);
-            let answer = answer(count.fetch_add(1, Ordering::Relaxed));
-            drop(stream.write_all(answer.as_bytes()).await);
+            let response = response(count.fetch_add(1, Ordering::Relaxed));
+            drop(stream.write_all(response.as_bytes()).await);
         }
     });
-    (address, asked)
+    (address, requests)
 }
 
 fn http(status: &str, body: &str) -> String {
@@ -46,13 +46,13 @@ async fn tier_of(address: &str) -> v1::TierInfo {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn whoever_gives_a_role_may_be_unwell_for_a_moment() {
+async fn a_credential_provider_may_fail_briefly() {
     let bucket = Bucket::start().await;
     let role = serde_json::json!({
         "AccessKeyId": bucket.server.access_key(), "SecretAccessKey": bucket.server.secret_key(),
         "Token": "", "Expiration": "2999-01-01T00:00:00Z",
     });
-    let (address, asked) = answering(move |number| match number {
+    let (address, requests) = mock_http(move |number| match number {
         0..3 => http("500 Internal Server Error", "unwell"),
         _ => http("200 OK", &role.to_string()),
     })
@@ -72,13 +72,13 @@ async fn whoever_gives_a_role_may_be_unwell_for_a_moment() {
     .await;
     let tier = tier_of(&address).await;
     assert_eq!(tier.last_error, "", "no call has failed");
-    assert_eq!(asked.load(Ordering::Relaxed), 4);
+    assert_eq!(requests.load(Ordering::Relaxed), 4);
     broker.kill().unwrap();
     broker.wait().unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn keys_of_a_profile_are_read_again_once_they_are_no_good_any_more() {
+async fn profile_keys_are_reloaded_once_they_are_rejected() {
     let bucket = Bucket::start().await;
     let dir = tempfile::tempdir().unwrap();
     let profile = dir.path().join("credentials");
@@ -118,9 +118,9 @@ async fn keys_of_a_profile_are_read_again_once_they_are_no_good_any_more() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_proxy_between_the_broker_and_its_store_is_named_when_it_does_not_answer() {
+async fn an_unresponsive_proxy_to_the_store_is_named_in_the_error() {
     let bucket = Bucket::start().await;
-    let (proxy, _) = answering(|_| String::new()).await;
+    let (proxy, _) = mock_http(|_| String::new()).await;
     let variables = [("HTTP_PROXY", proxy.as_str())];
     let dir = tempfile::tempdir().unwrap();
     let (mut broker, address) = serve(dir.path(), &bucket.settings(), &variables);

@@ -3,11 +3,11 @@
 use headwater_broker::config::Settings;
 
 use super::*;
-use crate::s3_server::{Fault, Strike};
+use crate::s3_server::{Fault, FaultKind};
 
 impl Harness {
     /// Waits until the tier's metrics have these values. They are updated periodically.
-    async fn assert_numbers(&self, expected: &[(&str, i64)]) {
+    async fn assert_metrics(&self, expected: &[(&str, i64)]) {
         for (name, value) in expected {
             let metric = format!("headwater_tier_{name}");
             WAIT.until(&format!("{metric} is {value}"), async || {
@@ -19,15 +19,16 @@ impl Harness {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_outage_is_a_finding_after_its_time_and_until_its_end() {
+async fn outage_is_a_finding_from_the_tolerance_until_it_ends() {
     const TOLERATED: Duration = Duration::from_secs(8);
     let bucket = Bucket::start().await;
     let settings = bucket.settings();
-    let impatient = |settings: &mut Settings| {
+    let shorten_tolerance = |settings: &mut Settings| {
         settings.tier.as_mut().unwrap().failing_tolerated = TOLERATED;
     };
     let dir = tempfile::tempdir().unwrap();
-    let mut harness = Harness::start_changed(dir, &borrowed(&settings), impatient).await;
+    let mut harness =
+        Harness::start_with_overrides(dir, &borrowed(&settings), shorten_tolerance).await;
     let retention = v1::TopicConfig {
         // Retention checks keep succeeding from cached manifests. They must not count as store
         // successes.
@@ -40,7 +41,7 @@ async fn an_outage_is_a_finding_after_its_time_and_until_its_end() {
     let broken = Instant::now();
     bucket
         .server
-        .inject(Fault::every(Strike::Broken).on_key("-"));
+        .inject(Fault::every(FaultKind::InternalError).on_key("-"));
     harness.fill("t", 0, 200..400).await;
     tokio::time::sleep(TOLERATED / 4).await;
     let finding = harness.finding("TIER_UNAVAILABLE").await;
@@ -66,16 +67,17 @@ async fn an_outage_is_a_finding_after_its_time_and_until_its_end() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn full_segments_that_are_denied_are_a_finding_although_small_ones_go_up() {
+async fn denied_large_uploads_are_a_finding_although_small_ones_succeed() {
     let bucket = Bucket::start().await;
     let settings = bucket.settings();
-    let impatient = |settings: &mut Settings| {
+    let shorten_tolerance = |settings: &mut Settings| {
         settings.tier.as_mut().unwrap().failing_tolerated = Duration::from_secs(2);
     };
     let dir = tempfile::tempdir().unwrap();
-    let mut harness = Harness::start_changed(dir, &borrowed(&settings), impatient).await;
+    let mut harness =
+        Harness::start_with_overrides(dir, &borrowed(&settings), shorten_tolerance).await;
     // As for an account without permission for multipart uploads.
-    let denied = Fault::every_of(Strike::Denied, "CreateMultipartUpload");
+    let denied = Fault::every_operation(FaultKind::Denied, "CreateMultipartUpload");
     bucket.server.inject(denied);
     let full = v1::TopicConfig {
         segment_bytes: Some(6 << 20),
@@ -105,24 +107,25 @@ async fn full_segments_that_are_denied_are_a_finding_although_small_ones_go_up()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_waits_too_long_for_its_upload_is_a_finding_and_in_the_numbers_until_it_is_uploaded() {
+async fn old_upload_backlog_is_a_finding_and_in_the_metrics_until_uploaded() {
     const TOLERATED: Duration = Duration::from_secs(3);
     let bucket = Bucket::start().await;
     let settings = bucket.settings();
     let dir = tempfile::tempdir().unwrap();
-    let impatient = |settings: &mut Settings| {
+    let shorten_tolerance = |settings: &mut Settings| {
         settings.tier.as_mut().unwrap().backlog_tolerated = TOLERATED;
     };
-    let mut harness = Harness::start_changed(dir, &borrowed(&settings), impatient).await;
+    let mut harness =
+        Harness::start_with_overrides(dir, &borrowed(&settings), shorten_tolerance).await;
     harness.create_with("t", 1, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..200).await;
     harness.settle("t").await;
     harness
-        .assert_numbers(&[("unreachable", 0), ("backlog_segments", 0)])
+        .assert_metrics(&[("unreachable", 0), ("backlog_segments", 0)])
         .await;
     assert!(harness.metric("headwater_tier_cache_bytes").await > 0.0);
 
-    bucket.server.inject(Fault::every(Strike::Denied));
+    bucket.server.inject(Fault::every(FaultKind::Denied));
     harness.fill("t", 0, 200..400).await;
     WAIT.until("the finding", async || {
         harness.finding("TIER_BACKLOG").await.is_some()
@@ -145,7 +148,7 @@ async fn what_waits_too_long_for_its_upload_is_a_finding_and_in_the_numbers_unti
         ("backlog_segments", segments.into()),
         ("backlog_bytes", bytes),
     ];
-    harness.assert_numbers(&waiting).await;
+    harness.assert_metrics(&waiting).await;
     let old = TOLERATED.as_secs_f64() + 2.0;
     WAIT.until("they grow old", async || {
         harness.metric("headwater_tier_backlog_age_seconds").await >= old
@@ -160,18 +163,18 @@ async fn what_waits_too_long_for_its_upload_is_a_finding_and_in_the_numbers_unti
         ("backlog_bytes", 0),
         ("backlog_age_seconds", 0),
     ];
-    harness.assert_numbers(&none).await;
+    harness.assert_metrics(&none).await;
     assert_eq!(harness.finding("TIER_BACKLOG").await, None);
     harness.broker.stop().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_reader_that_met_an_outage_leaves_no_bad_name_behind() {
+async fn tier_becomes_reachable_again_after_a_failed_read_without_traffic() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.cold(200).await;
     // Let the startup writes finish.
     tokio::time::sleep(Duration::from_secs(1)).await;
-    bucket.server.inject(Fault::every(Strike::Denied));
+    bucket.server.inject(Fault::every(FaultKind::Denied));
     let cold = harness.fetch("t", 0, earliest()).await.unwrap();
     assert_eq!(cold.error.unwrap().reason, "TIER_UNAVAILABLE");
     bucket.server.clear_faults();
@@ -185,7 +188,7 @@ async fn a_reader_that_met_an_outage_leaves_no_bad_name_behind() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_status_is_there_although_the_store_is_not() {
+async fn status_responds_while_the_store_hangs() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.broker().await;
     harness.create_with("t", 4, small_segments()).await.unwrap();
@@ -196,17 +199,17 @@ async fn the_status_is_there_although_the_store_is_not() {
     let mut harness = bucket.restart(harness).await;
     bucket
         .server
-        .inject(Fault::every(Strike::Hang).on_key("/manifest/"));
-    let asked = Instant::now();
+        .inject(Fault::every(FaultKind::Hang).on_key("/manifest/"));
+    let requested_at = Instant::now();
     let status = harness.tier_of("t").await;
-    assert!(asked.elapsed() < Duration::from_secs(12));
+    assert!(requested_at.elapsed() < Duration::from_secs(12));
     assert_eq!(status.len(), 4);
     assert!(
         status.iter().all(|part| !part.last_error.is_empty()),
         "{status:?}"
     );
     bucket.server.clear_faults();
-    let refused = harness.fetch("nope", 0, earliest()).await;
-    drop(refused.map_err(|status| reason(&status)));
+    let rejected = harness.fetch("nope", 0, earliest()).await;
+    drop(rejected.map_err(|status| reason(&status)));
     harness.broker.stop().await.unwrap();
 }

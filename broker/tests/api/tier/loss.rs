@@ -1,10 +1,10 @@
 //! Objects that are lost, truncated or corrupted.
 
 use super::*;
-use crate::s3_server::{Fault, Strike};
+use crate::s3_server::{Fault, FaultKind};
 
 /// A topic with two partitions in the bucket and nothing cached.
-async fn filled(bucket: &Bucket) -> Harness {
+async fn cold_topic(bucket: &Bucket) -> Harness {
     let mut harness = bucket.broker().await;
     harness.create_with("t", 2, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..600).await;
@@ -37,7 +37,7 @@ fn logs(dir: &Path, topic_id: &str) -> Vec<PathBuf> {
 }
 
 /// Flips a bit in the middle of a segment.
-fn alter(log: &Path) {
+fn corrupt(log: &Path) {
     let mut bytes = std::fs::read(log).unwrap();
     bytes[30_000] ^= 1;
     std::fs::write(log, bytes).unwrap();
@@ -52,19 +52,22 @@ fn objects(bucket: &Bucket) -> Vec<String> {
 /// Asserts that all of partition 0 except `range` is readable, and that the error names the object
 /// and the offset to resume at.
 async fn assert_only_this_is_lost(harness: &mut Harness, key: &str, range: std::ops::Range<i64>) {
-    let (before, at, error) = harness.read_on("t", 0, 0).await;
+    let (before, at, error) = harness.read_until_error("t", 0, 0).await;
     let error = error.expect("an error for the range");
     assert_eq!(error.reason, "DATA_LOSS", "{error:?}");
     assert!(error.message.contains(&key["p/".len()..]), "{error:?}");
     assert!(!error.retriable, "{error:?}");
     assert!(range.contains(&at), "{at} of {range:?}");
     assert_eq!(before, values(0..at as usize));
-    let behind: i64 = error.metadata["to_offset"].parse().unwrap();
-    assert!(at < behind && behind <= range.end, "{behind} of {range:?}");
-    let (after, end, error) = harness.read_on("t", 0, range.end).await;
+    let resume_at: i64 = error.metadata["to_offset"].parse().unwrap();
+    assert!(
+        at < resume_at && resume_at <= range.end,
+        "{resume_at} of {range:?}"
+    );
+    let (after, end, error) = harness.read_until_error("t", 0, range.end).await;
     assert_eq!((end, error), (600, None));
     assert_eq!(after, values(range.end as usize..600));
-    let (others, ..) = harness.read_on("t", 1, 0).await;
+    let (others, ..) = harness.read_until_error("t", 1, 0).await;
     assert_eq!(others, values(0..200));
     let finding = harness.finding("TIER_OBJECT_LOST").await.unwrap();
     assert!(finding.message.contains(&key["p/".len()..]), "{finding:?}");
@@ -74,7 +77,7 @@ async fn assert_only_this_is_lost(harness: &mut Harness, key: &str, range: std::
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_object_loses_its_own_records_and_no_others() {
     let bucket = Bucket::start().await;
-    let mut harness = filled(&bucket).await;
+    let mut harness = cold_topic(&bucket).await;
     let keys = objects(&bucket);
     let (key, next) = (&keys[3], &keys[4]);
     bucket.server.lose(key);
@@ -95,9 +98,9 @@ async fn a_lost_object_loses_its_own_records_and_no_others() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_altered_batch_is_never_given_out() {
+async fn corrupted_batch_is_never_served() {
     let bucket = Bucket::start().await;
-    let mut harness = filled(&bucket).await;
+    let mut harness = cold_topic(&bucket).await;
     let keys = objects(&bucket);
     let (key, next) = (&keys[2], &keys[3]);
     bucket.server.corrupt(key, 30_000);
@@ -107,18 +110,18 @@ async fn an_altered_batch_is_never_given_out() {
     assert_eq!(problems[0].kind(), v1::TierProblemKind::Checksum);
     assert_only_this_is_lost(&mut harness, key, base_of(key)..base_of(next)).await;
     // The other batches of the object are still readable.
-    let (_, at, error) = harness.read_on("t", 0, base_of(key)).await;
-    let behind: i64 = error.unwrap().metadata["to_offset"].parse().unwrap();
-    assert!(behind - at <= 10, "one batch: {at} to {behind}");
-    let (rest, ..) = harness.read_on("t", 0, behind).await;
-    assert_eq!(rest, values(behind as usize..600));
+    let (_, at, error) = harness.read_until_error("t", 0, base_of(key)).await;
+    let resume_at: i64 = error.unwrap().metadata["to_offset"].parse().unwrap();
+    assert!(resume_at - at <= 10, "one batch: {at} to {resume_at}");
+    let (rest, ..) = harness.read_until_error("t", 0, resume_at).await;
+    assert_eq!(rest, values(resume_at as usize..600));
     harness.broker.stop().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_altered_footer_hides_no_record() {
+async fn corrupted_footer_hides_no_record() {
     let bucket = Bucket::start().await;
-    let mut harness = filled(&bucket).await;
+    let mut harness = cold_topic(&bucket).await;
     let keys = objects(&bucket);
     // Segments are slightly larger than 64 KiB, and the footer follows them.
     let status = harness.tier_of("t").await;
@@ -130,7 +133,7 @@ async fn an_altered_footer_hides_no_record() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_truncated_file_loses_what_was_cut_off() {
+async fn truncated_file_loses_only_its_tail() {
     let mut harness = Harness::start_with(&FS).await;
     harness.create_with("t", 2, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..600).await;
@@ -152,7 +155,7 @@ async fn a_truncated_file_loses_what_was_cut_off() {
     let range = problems[0].base_offset..problems[0].end_offset;
     let key = format!("p/{}", problems[0].object_key);
     assert_only_this_is_lost(&mut harness, &key, range.clone()).await;
-    let (before, ..) = harness.read_on("t", 0, range.start).await;
+    let (before, ..) = harness.read_until_error("t", 0, range.start).await;
     assert!(
         before.len() >= 20,
         "the intact part is served: {}",
@@ -195,7 +198,7 @@ async fn a_copy_in_the_tier_serves_what_the_disk_has_lost() {
     let settings = bucket.settings();
     let Harness { dir, broker, .. } = harness;
     broker.stop().await.unwrap();
-    alter(&logs(dir.path(), &topic.topic_id)[1]);
+    corrupt(&logs(dir.path(), &topic.topic_id)[1]);
     let mut harness = Harness::start_on(dir, &borrowed(&settings)).await;
     assert_eq!(harness.values("t", 0).await, values(0..300));
     let finding = harness.finding("DATA_LOSS").await;
@@ -204,11 +207,11 @@ async fn a_copy_in_the_tier_serves_what_the_disk_has_lost() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_segment_that_is_damaged_before_its_upload_holds_up_its_partition_until_it_is_deleted() {
+async fn segment_damaged_before_upload_blocks_its_partition_until_deleted() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.broker().await;
     let topic = harness.create_with("t", 2, small_segments()).await.unwrap();
-    bucket.server.inject(Fault::every(Strike::Denied));
+    bucket.server.inject(Fault::every(FaultKind::Denied));
     harness.fill("t", 0, 0..300).await;
     harness.fill("t", 1, 0..200).await;
     let settings = bucket.settings();
@@ -216,7 +219,7 @@ async fn a_segment_that_is_damaged_before_its_upload_holds_up_its_partition_unti
     broker.stop().await.unwrap();
     let mut logs = logs(dir.path(), &topic.topic_id);
     logs.retain(|log| log.parent().unwrap().ends_with("0"));
-    alter(&logs[1]);
+    corrupt(&logs[1]);
     bucket.server.clear_faults();
     let mut harness = Harness::start_on(dir, &borrowed(&settings)).await;
     WAIT.until("the finding", async || {
@@ -234,7 +237,7 @@ async fn a_segment_that_is_damaged_before_its_upload_holds_up_its_partition_unti
     })
     .await;
     assert_eq!(harness.finding("TIER_UNAVAILABLE").await, None);
-    let behind: i64 = logs[2]
+    let next_base: i64 = logs[2]
         .file_stem()
         .unwrap()
         .to_str()
@@ -242,19 +245,22 @@ async fn a_segment_that_is_damaged_before_its_upload_holds_up_its_partition_unti
         .parse()
         .unwrap();
     let part = harness.tier_of("t").await[0].clone();
-    assert!(part.tier_end_offset < Some(behind), "{part:?}");
+    assert!(part.tier_end_offset < Some(next_base), "{part:?}");
 
     let request = v1::DeleteRecordsRequest {
         topic: "t".to_owned(),
         partitions: vec![v1::DeleteRecordsPartition {
             partition: 0,
-            before_offset: behind,
+            before_offset: next_base,
         }],
     };
     harness.topics.delete_records(request).await.unwrap();
     harness.settle("t").await;
     assert_eq!(harness.finding("TIER_UPLOAD_BLOCKED").await, None);
-    assert_eq!(harness.values("t", 0).await, values(behind as usize..300));
+    assert_eq!(
+        harness.values("t", 0).await,
+        values(next_base as usize..300)
+    );
     assert_eq!(harness.verify(true).await.0, []);
     harness.broker.stop().await.unwrap();
 }
@@ -262,7 +268,7 @@ async fn a_segment_that_is_damaged_before_its_upload_holds_up_its_partition_unti
 #[tokio::test(flavor = "multi_thread")]
 async fn a_lost_manifest_is_found_although_it_is_in_memory() {
     let bucket = Bucket::start().await;
-    let mut harness = filled(&bucket).await;
+    let mut harness = cold_topic(&bucket).await;
     assert_eq!(harness.verify(false).await.0, []);
     let keys = bucket.server.keys().into_iter();
     let manifests = keys.filter(|key| key.contains("/0/manifest/"));
@@ -272,10 +278,10 @@ async fn a_lost_manifest_is_found_although_it_is_in_memory() {
     assert_eq!(problems.len(), 1, "{problems:?}");
     assert_eq!(problems[0].kind(), v1::TierProblemKind::Missing);
     assert_eq!(problems[0].object_key, head["p/".len()..]);
-    let (_, _, error) = harness.read_on("t", 0, 0).await;
+    let (_, _, error) = harness.read_until_error("t", 0, 0).await;
     let error = error.unwrap();
     assert_eq!(error.reason, "TIER_MANIFEST_DAMAGED", "{error:?}");
-    let (others, ..) = harness.read_on("t", 1, 0).await;
+    let (others, ..) = harness.read_until_error("t", 1, 0).await;
     assert_eq!(others, values(0..200));
     harness.broker.stop().await.unwrap();
 }

@@ -4,10 +4,14 @@ use futures::future::join_all;
 
 use super::*;
 use crate::position;
-use crate::s3_server::{Fault, Strike};
+use crate::s3_server::{Fault, FaultKind};
 
 /// Asserts that produce and hot reads work while the store is failing. Returns the time they took.
-pub(super) async fn hot_path_goes_on(harness: &mut Harness, topic: &str, at: usize) -> Duration {
+pub(super) async fn assert_hot_path_works(
+    harness: &mut Harness,
+    topic: &str,
+    at: usize,
+) -> Duration {
     let started = Instant::now();
     harness.fill(topic, 0, at..at + 100).await;
     let last = v1::position::Position::LastN(20);
@@ -20,31 +24,37 @@ pub(super) async fn hot_path_goes_on(harness: &mut Harness, topic: &str, at: usi
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn produce_and_hot_reads_do_not_feel_a_store_that_is_down() {
-    let ways = [
-        Strike::Broken,
-        Strike::Throttled,
-        Strike::Denied,
-        Strike::LostAnswer,
-        Strike::Hang,
+async fn produce_and_hot_reads_are_unaffected_by_a_store_outage() {
+    let faults = [
+        FaultKind::InternalError,
+        FaultKind::Throttled,
+        FaultKind::Denied,
+        FaultKind::LostResponse,
+        FaultKind::Hang,
     ];
     // Run concurrently, because each case mostly waits.
-    join_all(ways.map(does_not_feel)).await;
+    join_all(faults.map(check_outage)).await;
 }
 
-async fn does_not_feel(strike: Strike) {
+async fn check_outage(fault_kind: FaultKind) {
     let bucket = Bucket::start().await;
     let mut harness = bucket.cold(300).await;
-    bucket.server.inject(Fault::every(strike));
-    hot_path_goes_on(&mut harness, "t", 300).await;
-    let asked = Instant::now();
+    bucket.server.inject(Fault::every(fault_kind));
+    assert_hot_path_works(&mut harness, "t", 300).await;
+    let requested_at = Instant::now();
     let cold = harness.fetch("t", 0, earliest()).await.unwrap();
     let error = cold.error.expect("nothing of it can be had");
-    assert_eq!(error.reason, "TIER_UNAVAILABLE", "{strike:?}: {error:?}");
+    assert_eq!(
+        error.reason, "TIER_UNAVAILABLE",
+        "{fault_kind:?}: {error:?}"
+    );
     assert_eq!(error.code, tonic::Code::Unavailable as i32, "{error:?}");
     assert!(error.retriable, "{error:?}");
     // A reader gets its error in time, however the store fails.
-    assert!(asked.elapsed() < Duration::from_secs(25), "{strike:?}");
+    assert!(
+        requested_at.elapsed() < Duration::from_secs(25),
+        "{fault_kind:?}"
+    );
     bucket.server.clear_faults();
     let status = harness.settle("t").await;
     assert!(status[0].tier_end_offset > Some(300), "{status:?}");
@@ -57,13 +67,13 @@ async fn does_not_feel(strike: Strike) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn lost_answers_name_nothing_twice_and_lose_nothing() {
+async fn lost_responses_neither_duplicate_nor_lose_segments() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.broker().await;
     harness.create_with("t", 2, small_segments()).await.unwrap();
     for operation in ["PutObject", "GetObject", "HeadObject"] {
         for skip in [1, 4, 9, 16] {
-            let fault = Fault::once(Strike::LostAnswer, operation);
+            let fault = Fault::once(FaultKind::LostResponse, operation);
             bucket.server.inject(fault.after(skip).times(3));
         }
     }
@@ -85,7 +95,7 @@ async fn a_broker_stops_in_time_while_its_store_hangs() {
     harness.create_with("t", 1, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..200).await;
     harness.settle("t").await;
-    bucket.server.inject(Fault::every(Strike::Hang));
+    bucket.server.inject(Fault::every(FaultKind::Hang));
     harness.fill("t", 0, 200..400).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     let started = Instant::now();
@@ -101,16 +111,19 @@ async fn a_broker_stops_in_time_while_its_store_hangs() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_store_that_is_down_at_the_start_is_no_reason_not_to_serve() {
-    join_all([Strike::Broken, Strike::Hang].map(serves_from_the_start)).await;
+async fn broker_serves_although_the_store_is_down_at_startup() {
+    join_all([FaultKind::InternalError, FaultKind::Hang].map(check_serves_from_startup)).await;
 }
 
-async fn serves_from_the_start(strike: Strike) {
+async fn check_serves_from_startup(fault_kind: FaultKind) {
     let bucket = Bucket::start().await;
-    bucket.server.inject(Fault::every(strike));
+    bucket.server.inject(Fault::every(fault_kind));
     let started = Instant::now();
     let mut harness = bucket.broker().await;
-    assert!(started.elapsed() < Duration::from_secs(20), "{strike:?}");
+    assert!(
+        started.elapsed() < Duration::from_secs(20),
+        "{fault_kind:?}"
+    );
     harness.create_with("t", 1, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..300).await;
     let request = v1::GetTierStatusRequest::default();
@@ -125,7 +138,7 @@ async fn serves_from_the_start(strike: Strike) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_upload_that_fails_in_the_middle_leaves_no_parts_to_be_paid_for() {
+async fn failed_multipart_upload_leaves_no_parts() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.broker().await;
     let config = v1::TopicConfig {
@@ -133,7 +146,7 @@ async fn an_upload_that_fails_in_the_middle_leaves_no_parts_to_be_paid_for() {
         ..small_segments()
     };
     harness.create_with("t", 1, config).await.unwrap();
-    let denied = Fault::once(Strike::Denied, "UploadPart");
+    let denied = Fault::once(FaultKind::Denied, "UploadPart");
     bucket.server.inject(denied.after(1).times(2));
     let large = "x".repeat(900_000);
     for _ in 0..40 {

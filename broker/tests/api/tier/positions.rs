@@ -30,19 +30,19 @@ impl Harness {
         }
     }
 
-    async fn look_up(&mut self, asked: Position) -> (i64, Option<i64>) {
-        let question = v1::ListOffsetsPartition {
+    async fn look_up(&mut self, target: Position) -> (i64, Option<i64>) {
+        let query = v1::ListOffsetsPartition {
             partition: 0,
-            position: Some(position(asked)),
+            position: Some(position(target)),
         };
         let request = v1::ListOffsetsRequest {
             topic: "t".to_owned(),
-            partitions: vec![question],
+            partitions: vec![query],
         };
-        let answer = self.topics.list_offsets(request).await.unwrap();
-        let answer = answer.into_inner().offsets.remove(0);
-        assert_eq!(answer.error, None, "{asked:?}");
-        (answer.offset, answer.timestamp_ms)
+        let response = self.topics.list_offsets(request).await.unwrap();
+        let response = response.into_inner().offsets.remove(0);
+        assert_eq!(response.error, None, "{target:?}");
+        (response.offset, response.timestamp_ms)
     }
 
     /// Asserts that each timestamp resolves to the first record that has it.
@@ -51,10 +51,10 @@ impl Harness {
             let first = (n / 3 * 3).max(start);
             let found = self.look_up(Position::TimestampMs(time(n))).await;
             assert_eq!(found, (first, Some(time(n))), "at {n}");
-            let behind = (n / 3 + 1) * 3;
+            let next = (n / 3 + 1) * 3;
             let found = self.look_up(Position::TimestampMs(time(n) + 1)).await;
-            let expected = match behind < end {
-                true => (behind, Some(time(behind))),
+            let expected = match next < end {
+                true => (next, Some(time(next))),
                 false => (end, None),
             };
             assert_eq!(found, expected, "after {n}");
@@ -67,7 +67,7 @@ impl Harness {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn times_are_found_in_the_tier_in_the_overlap_and_on_the_disk() {
+async fn timestamps_resolve_in_the_tier_the_overlap_and_on_disk() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.broker().await;
     let config = v1::TopicConfig {
@@ -118,8 +118,8 @@ async fn times_are_found_in_the_tier_in_the_overlap_and_on_the_disk() {
     };
     harness.topics.delete_records(request).await.unwrap();
     harness.assert_times(125, 900).await;
-    let refused = harness.fetch("t", 0, offset(124)).await.unwrap();
-    assert_eq!(refused.error.unwrap().reason, "OFFSET_OUT_OF_RANGE");
+    let rejected = harness.fetch("t", 0, offset(124)).await.unwrap();
+    assert_eq!(rejected.error.unwrap().reason, "OFFSET_OUT_OF_RANGE");
     let data = harness.fetch("t", 0, offset(125)).await.unwrap();
     assert_eq!(data.records[0].offset, 125);
     harness.broker.stop().await.unwrap();

@@ -8,7 +8,7 @@ use tokio_stream::StreamExt as _;
 
 use super::*;
 use crate::position;
-use crate::s3_server::{Fault, Strike};
+use crate::s3_server::{Fault, FaultKind};
 
 const CODECS: [Compression; 5] = [
     Compression::None,
@@ -30,7 +30,7 @@ fn noise(seed: usize, len: usize) -> Bytes {
     (0..len).map(|_| next()).collect()
 }
 
-fn odd_record(n: usize) -> Record {
+fn varied_record(n: usize) -> Record {
     Record {
         key: (!n.is_multiple_of(3)).then(|| Bytes::from(format!("key-{n}"))),
         value: (!n.is_multiple_of(7)).then(|| noise(n, n % 500)),
@@ -45,12 +45,12 @@ fn odd_record(n: usize) -> Record {
 }
 
 /// Batches of all sizes and codecs.
-fn odd_batches(records: usize) -> Vec<Batch> {
+fn varied_batches(records: usize) -> Vec<Batch> {
     let (mut batches, mut n) = (Vec::new(), 0);
     while n < records {
         let mut builder = BatchBuilder::new(CODECS[batches.len() % CODECS.len()]);
         for _ in 0..1 + batches.len() * 7 % 60 {
-            builder.push(&odd_record(n)).unwrap();
+            builder.push(&varied_record(n)).unwrap();
             n += 1;
         }
         batches.push(builder.build().unwrap());
@@ -100,8 +100,8 @@ fn assert_sent(stored: &[u8], sent: &Batch, base: u64) -> usize {
     header.size_bytes
 }
 
-async fn everything_reads_back(harness: &mut Harness) {
-    let sent = odd_batches(4_000);
+async fn assert_everything_reads_back(harness: &mut Harness) {
+    let sent = varied_batches(4_000);
     harness.create_with("t", 2, small_segments()).await.unwrap();
     for batch in &sent {
         harness.append("t", 0, batch).await;
@@ -153,7 +153,7 @@ async fn everything_reads_back(harness: &mut Harness) {
         if let Some(v1::subscribe_response::Message::Data(data)) = message.unwrap().message {
             for record in data.records {
                 let n = &mut seen[record.partition as usize];
-                let expected = odd_record(*n);
+                let expected = varied_record(*n);
                 assert_eq!(record.offset, *n as i64);
                 assert_eq!(record.key, expected.key);
                 assert_eq!(record.value, expected.value);
@@ -186,20 +186,20 @@ async fn everything_reads_back(harness: &mut Harness) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_consumer_from_the_beginning_does_not_notice_what_the_disk_has_not() {
+async fn consumer_reads_transparently_from_a_directory_tier() {
     let mut harness = Harness::start_with(&FS).await;
-    everything_reads_back(&mut harness).await;
+    assert_everything_reads_back(&mut harness).await;
     assert_eq!(harness.finding("TIER_UNAVAILABLE").await, None);
     harness.broker.stop().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn nor_does_one_whose_records_are_in_a_bucket() {
+async fn consumer_reads_transparently_from_a_bucket() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.broker().await;
-    everything_reads_back(&mut harness).await;
+    assert_everything_reads_back(&mut harness).await;
     let segments = bucket.segments();
-    assert_no_twins(&segments);
+    assert_no_duplicates(&segments);
     let tiered: i64 = harness
         .tier_of("t")
         .await
@@ -267,7 +267,7 @@ async fn one_fetch_serves_many_partitions_of_the_tier_within_its_bound() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_comes_next_is_in_memory_before_the_reader_asks_for_it() {
+async fn read_ahead_prefetches_the_next_records() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.cold(300).await;
     let request = |from| v1::FetchRequest {
@@ -292,20 +292,23 @@ async fn what_comes_next_is_in_memory_before_the_reader_asks_for_it() {
     .await;
     bucket
         .server
-        .inject(Fault::every_of(Strike::Hang, "GetObject"));
+        .inject(Fault::every_operation(FaultKind::Hang, "GetObject"));
     let second = harness.consumer.fetch(request(next)).await.unwrap();
     let second = second.into_inner().partitions.remove(0);
     assert_eq!(second.error, None);
     assert_eq!(second.records[0].offset, next);
     let base = |key: &String| key.rsplit('/').next().unwrap()[..20].parse::<i64>();
-    let border = base(&bucket.segments()[1]).unwrap();
-    assert!(next <= border && border < second.next_offset, "{border}");
+    let boundary = base(&bucket.segments()[1]).unwrap();
+    assert!(
+        next <= boundary && boundary < second.next_offset,
+        "{boundary}"
+    );
     bucket.server.clear_faults();
     harness.broker.stop().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_producer_is_recognised_when_its_batch_is_in_the_tier_alone() {
+async fn duplicate_is_detected_when_its_batch_is_only_in_the_tier() {
     let mut harness = Harness::start_with(&FS).await;
     harness.create_with("t", 1, small_segments()).await.unwrap();
     let init = v1::InitProducerRequest::default();
@@ -318,7 +321,7 @@ async fn a_producer_is_recognised_when_its_batch_is_in_the_tier_alone() {
             base_sequence,
         };
         let mut builder = BatchBuilder::new(Compression::None).producer(identity);
-        builder.push(&odd_record(1)).unwrap();
+        builder.push(&varied_record(1)).unwrap();
         builder.build().unwrap()
     };
     assert_eq!(harness.append("t", 0, &batch(0)).await.base_offset, 0);

@@ -8,7 +8,7 @@ use headwater_proto::v1::producer_service_client::ProducerServiceClient;
 use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_in_the_tier_is_there_after_a_restart_and_goes_up_once() {
+async fn tiered_records_survive_restarts_and_are_uploaded_once() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.broker().await;
     harness.create_with("t", 1, small_segments()).await.unwrap();
@@ -64,7 +64,7 @@ pub(super) fn serve(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_kill_between_any_two_steps_loses_nothing_and_names_nothing_twice() {
+async fn kill_at_any_step_neither_loses_nor_duplicates_segments() {
     let bucket = Bucket::start().await;
     let settings = bucket.settings();
     let harness = bucket.broker().await;
@@ -111,7 +111,7 @@ async fn a_kill_between_any_two_steps_loses_nothing_and_names_nothing_twice() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_its_tier_a_broker_says_what_is_missing_and_drops_nothing_more() {
+async fn broker_without_its_tier_reports_it_and_drops_no_more_local_copies() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.broker().await;
     let config = v1::TopicConfig {
@@ -137,15 +137,15 @@ async fn without_its_tier_a_broker_says_what_is_missing_and_drops_nothing_more()
     let error = cold.error.unwrap();
     assert_eq!(error.reason, "TIER_NOT_CONFIGURED");
     assert!(error.message.contains("tier.url"), "{error:?}");
-    let refused = harness
+    let rejected = harness
         .tier
         .verify_tier(v1::VerifyTierRequest::default())
         .await;
-    assert_eq!(reason(&refused.unwrap_err()), "TIER_NOT_CONFIGURED");
+    assert_eq!(reason(&rejected.unwrap_err()), "TIER_NOT_CONFIGURED");
     harness.fill("t", 0, 600..900).await;
     // The local copies of tiered segments are now the only readable ones.
     tokio::time::sleep(Duration::from_secs(1)).await;
-    let (rest, _, error) = harness.read_on("t", 0, local).await;
+    let (rest, _, error) = harness.read_until_error("t", 0, local).await;
     assert_eq!((rest, error), (values(local as usize..900), None));
     let request = v1::DeleteTopicRequest {
         name: "gone".to_owned(),
@@ -154,14 +154,14 @@ async fn without_its_tier_a_broker_says_what_is_missing_and_drops_nothing_more()
     harness.topics.delete_topic(request).await.unwrap();
     // With the tier configured again, everything is readable and the objects of the deleted topic
     // are removed.
-    let left = || {
+    let remaining = || {
         let segments = bucket.segments().into_iter();
         segments.filter(|key| key.contains(&gone.topic_id)).count()
     };
-    assert!(left() > 0);
+    assert!(remaining() > 0);
     let mut harness = bucket.restart(harness).await;
     assert_eq!(harness.values("t", 0).await, values(0..900));
-    WAIT.until("objects of what was deleted go", async || left() == 0)
+    WAIT.until("objects of what was deleted go", async || remaining() == 0)
         .await;
     assert_eq!(harness.finding("TIER_NOT_CONFIGURED").await, None);
     harness.broker.stop().await.unwrap();

@@ -7,22 +7,22 @@ use super::*;
 /// Shorter than the configuration allows.
 const GRACE: Duration = Duration::from_secs(2);
 
-fn hasty(settings: &mut Settings) {
+fn shorten_gc(settings: &mut Settings) {
     let tier = settings.tier.as_mut().unwrap();
     tier.gc_grace = GRACE;
     tier.gc_interval = GRACE;
 }
 
-async fn hasty_broker(bucket: &Bucket) -> Harness {
+async fn broker_with_fast_gc(bucket: &Bucket) -> Harness {
     let settings = bucket.settings();
     let dir = tempfile::tempdir().unwrap();
-    Harness::start_changed(dir, &borrowed(&settings), hasty).await
+    Harness::start_with_overrides(dir, &borrowed(&settings), shorten_gc).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn retention_counts_both_places_and_objects_go_after_the_grace() {
+async fn retention_counts_disk_and_tier_and_objects_are_deleted_after_the_grace() {
     let bucket = Bucket::start().await;
-    let mut harness = hasty_broker(&bucket).await;
+    let mut harness = broker_with_fast_gc(&bucket).await;
     harness.create_with("t", 1, small_segments()).await.unwrap();
     harness.fill("t", 0, 0..900).await;
     harness.settle("t").await;
@@ -44,9 +44,9 @@ async fn retention_counts_both_places_and_objects_go_after_the_grace() {
     WAIT.until("the objects go", async || bucket.segments().len() <= 7)
         .await;
     assert!(before > 10);
-    let gone = before - bucket.segments().len();
+    let deleted = before - bucket.segments().len();
     WAIT.until("they are counted", async || {
-        harness.metric("headwater_tier_objects_deleted_total").await >= gone as f64
+        harness.metric("headwater_tier_objects_deleted_total").await >= deleted as f64
     })
     .await;
     // The remaining objects are all referenced, and manifests do not accumulate.
@@ -67,25 +67,25 @@ async fn retention_counts_both_places_and_objects_go_after_the_grace() {
         harness.tier_of("t").await[0].log_start_offset >= 840
     })
     .await;
-    let for_ever = v1::TopicConfig {
+    let forever = v1::TopicConfig {
         retention_ms: Some(-1),
         ..v1::TopicConfig::default()
     };
-    harness.configure("t", for_ever).await;
+    harness.configure("t", forever).await;
     // Let any retention check in progress finish.
     tokio::time::sleep(Duration::from_secs(1)).await;
     harness.fill("t", 0, 900..1_000).await;
     let start = harness.tier_of("t").await[0].log_start_offset;
-    let (rest, end, error) = harness.read_on("t", 0, start).await;
+    let (rest, end, error) = harness.read_until_error("t", 0, start).await;
     assert_eq!((end, error), (1_000, None));
     assert_eq!(rest, values(start as usize..1_000));
     harness.broker.stop().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_deleted_topic_leaves_no_object_and_its_tombstone_goes_after_the_objects() {
+async fn deleted_topic_leaves_no_objects_and_its_marker_is_removed_after_them() {
     let bucket = Bucket::start().await;
-    let mut harness = hasty_broker(&bucket).await;
+    let mut harness = broker_with_fast_gc(&bucket).await;
     harness.create_with("t", 2, small_segments()).await.unwrap();
     let topic = harness
         .create_with("kept", 1, small_segments())
@@ -102,14 +102,16 @@ async fn a_deleted_topic_leaves_no_object_and_its_tombstone_goes_after_the_objec
     };
     harness.topics.delete_topic(request).await.unwrap();
     assert_eq!(harness.broker.image().deleted_topics().count(), 1);
-    let of_others = |bucket: &Bucket| {
+    let deleted_topic_objects = |bucket: &Bucket| {
         let keys = bucket.server.keys().into_iter();
         let keys = keys.filter(|key| is_segment(key) || key.contains("/topic-"));
         keys.filter(|key| !key.contains(&topic.topic_id)).count()
     };
     let deleted = Instant::now();
-    WAIT.until("the objects go", async || of_others(&bucket) == 0)
-        .await;
+    WAIT.until("the objects go", async || {
+        deleted_topic_objects(&bucket) == 0
+    })
+    .await;
     // An upload that was in flight during the deletion arrives late, and is deleted too.
     assert!(deleted.elapsed() < Duration::from_secs(20));
     WAIT.until("the tombstone goes", async || {
@@ -118,7 +120,7 @@ async fn a_deleted_topic_leaves_no_object_and_its_tombstone_goes_after_the_objec
     .await;
     // The marker is removed only after a full grace period without objects.
     assert!(deleted.elapsed() >= GRACE);
-    assert_eq!(of_others(&bucket), 0);
+    assert_eq!(deleted_topic_objects(&bucket), 0);
     assert!(!bucket.segments().is_empty());
     assert_eq!(harness.values("kept", 0).await, values(0..200));
     // A new topic with the same name is independent.

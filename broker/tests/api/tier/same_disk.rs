@@ -4,7 +4,7 @@
 use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn on_one_disk_a_copy_goes_with_the_head_however_long_copies_may_stay() {
+async fn on_the_same_disk_local_copies_are_deleted_once_the_head_is_committed() {
     // Once inside the data directory, and once in a separate directory on the same file system.
     let beside = tempfile::tempdir().unwrap();
     let url = format!("fs://{}", beside.path().display());
@@ -34,7 +34,7 @@ async fn on_one_disk_a_copy_goes_with_the_head_however_long_copies_may_stay() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_topic_with_records_in_one_brokers_directory_gets_no_further_replicas() {
+async fn topic_in_a_broker_local_tier_cannot_gain_replicas() {
     let mut harness = Harness::start_with(&FS).await;
     harness.create_with("t", 1, small_segments()).await.unwrap();
     let two = v1::UpdateTopicRequest {
@@ -45,18 +45,18 @@ async fn a_topic_with_records_in_one_brokers_directory_gets_no_further_replicas(
         }),
         ..v1::UpdateTopicRequest::default()
     };
-    let refused = harness.topics.update_topic(two.clone()).await.unwrap_err();
+    let rejected = harness.topics.update_topic(two.clone()).await.unwrap_err();
     assert_eq!(
-        reason(&refused),
+        reason(&rejected),
         "NOT_ENOUGH_BROKERS",
         "nothing is there yet"
     );
     harness.fill("t", 0, 0..300).await;
     harness.settle("t").await;
-    let refused = harness.topics.update_topic(two).await.unwrap_err();
-    let told = refused.message();
+    let rejected = harness.topics.update_topic(two).await.unwrap_err();
+    let message = rejected.message();
     assert!(
-        told.contains("fs:") && told.contains("set tier.url"),
-        "{told}"
+        message.contains("fs:") && message.contains("set tier.url"),
+        "{message}"
     );
 }

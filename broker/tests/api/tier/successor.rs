@@ -50,7 +50,7 @@ fn copy_all(from: &Path, to: &Path) {
 }
 
 /// Asserts that a superseded broker uploads nothing, and serves new records from its disk.
-async fn assert_keeps_to_itself(bucket: &Bucket, harness: &mut Harness) {
+async fn assert_superseded(bucket: &Bucket, harness: &mut Harness) {
     WAIT.until("it finds the other one", async || {
         harness.finding("TIER_SUPERSEDED").await.is_some()
     })
@@ -71,7 +71,7 @@ async fn an_old_copy_of_the_directory_does_not_take_the_tier_over() {
     let bucket = Bucket::start().await;
     let (mut original, copy) = bucket.with_a_copy(3).await;
     let mut copy = bucket.start_on(copy).await;
-    assert_keeps_to_itself(&bucket, &mut copy).await;
+    assert_superseded(&bucket, &mut copy).await;
     copy.broker.stop().await.unwrap();
     original.fill("t", 0, 200..400).await;
     original.settle("t").await;
@@ -81,7 +81,7 @@ async fn an_old_copy_of_the_directory_does_not_take_the_tier_over() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_broker_beside_a_later_one_on_a_copy_of_its_directory_gives_the_tier_up() {
+async fn broker_yields_the_tier_to_a_later_one_on_a_copy_of_its_directory() {
     let bucket = Bucket::start().await;
     let (mut original, copy) = bucket.with_a_copy(2).await;
     let mut copy = bucket.start_on(copy).await;
@@ -94,7 +94,7 @@ async fn a_broker_beside_a_later_one_on_a_copy_of_its_directory_gives_the_tier_u
         original.finding("TIER_SUPERSEDED").await.is_some()
     })
     .await;
-    assert_keeps_to_itself(&bucket, &mut original).await;
+    assert_superseded(&bucket, &mut original).await;
     copy.fill("t", 0, 200..400).await;
     copy.settle("t").await;
     assert_eq!(copy.values("t", 0).await, values(0..400));

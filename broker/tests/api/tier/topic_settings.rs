@@ -3,7 +3,7 @@
 use super::*;
 
 #[tokio::test(flavor = "multi_thread")]
-async fn tiering_goes_off_and_on_again_without_a_gap_or_an_overlap() {
+async fn disabling_and_enabling_tiering_leaves_no_gap_or_overlap() {
     let bucket = Bucket::start().await;
     let mut harness = bucket.broker().await;
     harness.create_with("t", 1, small_segments()).await.unwrap();
@@ -37,7 +37,7 @@ async fn tiering_goes_off_and_on_again_without_a_gap_or_an_overlap() {
     assert!(on.tier_end_offset > off.tier_end_offset, "{on:?}");
     assert_eq!(harness.values("t", 0).await, values(0..900));
     let now = bucket.segments();
-    assert_no_twins(&now);
+    assert_no_duplicates(&now);
     assert!(objects.iter().all(|object| now.contains(object)));
     assert_eq!(harness.verify(true).await.0, []);
     harness.broker.stop().await.unwrap();

@@ -50,7 +50,7 @@ pub trait Store: Send + Sync + 'static {
 
     /// Returns the sorted names directly under `prefix` that contain objects. `prefix` must be
     /// empty or end with a slash. A store with real directories may also return empty ones.
-    async fn folders(&self, prefix: &str) -> Result<Vec<String>, StoreError> {
+    async fn directories(&self, prefix: &str) -> Result<Vec<String>, StoreError> {
         let mut names = Vec::new();
         let mut after: Option<String> = None;
         while let Some(first) = self.list(prefix, after.as_deref(), 1).await?.pop() {

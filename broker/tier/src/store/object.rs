@@ -248,7 +248,7 @@ impl Store for ObjectStore {
         Ok(listed)
     }
 
-    async fn folders(&self, prefix: &str) -> Result<Vec<String>, StoreError> {
+    async fn directories(&self, prefix: &str) -> Result<Vec<String>, StoreError> {
         let list_error = |error: opendal::Error| to_store_error("list", prefix, &error);
         let lister = self.operator.lister(prefix).await;
         let mut lister = lister.map_err(list_error)?;

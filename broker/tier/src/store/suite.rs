@@ -298,14 +298,17 @@ async fn a_paged_listing_returns_each_object_once(store: &dyn Store) {
 }
 
 async fn directories_are_listed_by_name(store: &dyn Store) {
-    assert_eq!(store.folders("").await.unwrap(), Vec::<String>::new());
+    assert_eq!(store.directories("").await.unwrap(), Vec::<String>::new());
     for key in IN_ORDER {
         put(store, key).await;
     }
-    assert_eq!(store.folders("").await.unwrap(), ["a", "a-b", "b"]);
-    assert_eq!(store.folders("a/").await.unwrap(), ["1"]);
-    assert_eq!(store.folders("b/1/2/").await.unwrap(), ["3"]);
-    assert_eq!(store.folders("a-b/").await.unwrap(), Vec::<String>::new());
+    assert_eq!(store.directories("").await.unwrap(), ["a", "a-b", "b"]);
+    assert_eq!(store.directories("a/").await.unwrap(), ["1"]);
+    assert_eq!(store.directories("b/1/2/").await.unwrap(), ["3"]);
+    assert_eq!(
+        store.directories("a-b/").await.unwrap(),
+        Vec::<String>::new()
+    );
 }
 
 async fn an_invalid_key_is_rejected(store: &dyn Store) {

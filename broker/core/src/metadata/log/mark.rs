@@ -58,7 +58,7 @@ impl MarkFile {
         let mut slots = [None, None];
         for (slot, position) in slots.iter_mut().zip([0, SLOT_SPACING_BYTES]) {
             let mut bytes = [0; SLOT_BYTES];
-            let read = file.read_at_medium(&mut bytes, position);
+            let read = file.read_at_uncached(&mut bytes, position);
             let read = read.map_err(MetadataError::io("read", path))?;
             *slot = bytes.get(..read).and_then(read_slot);
         }

@@ -10,7 +10,7 @@ use rustix::io::Errno;
 pub enum SimOp {
     /// `Disk::open`.
     Open,
-    /// `DiskFile::read_at` and `read_at_medium`.
+    /// `DiskFile::read_at` and `read_at_uncached`.
     Read,
     /// `DiskFile::write_at`. On failure, a prefix of the bytes is written.
     Write,

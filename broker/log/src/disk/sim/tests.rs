@@ -255,7 +255,7 @@ fn successful_sync_after_a_failed_one_makes_nothing_durable() {
         assert_eq!(cached, [2; 4], "the page cache hides the loss");
         let on_device = disk.crash(Survival::Everything).read(Path::new(F)).unwrap();
         let mut seen = [0; 4];
-        file.read_at_medium(&mut seen, 0).unwrap();
+        file.read_at_uncached(&mut seen, 0).unwrap();
         assert_eq!(seen.to_vec(), on_device, "a read past the cache shows it");
         lost += u32::from(on_device == [1; 4]);
     }

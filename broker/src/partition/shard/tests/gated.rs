@@ -8,7 +8,7 @@ use std::sync::{Arc, RwLock};
 use headwater_log::{Disk, DiskFile, DiskSpace};
 
 /// A disk whose directory syncs block while a gate is closed.
-pub(super) struct Gated {
+pub(super) struct GatedDisk {
     pub(super) disk: Arc<dyn Disk>,
     pub(super) gate: Arc<Gate>,
 }
@@ -22,11 +22,11 @@ pub(super) struct Gate {
     pub(super) reached: AtomicBool,
 }
 
-impl Disk for Gated {
+impl Disk for GatedDisk {
     fn open(&self, path: &Path, create: bool) -> io::Result<Arc<dyn DiskFile>> {
         let file = self.disk.open(path, create)?;
         Ok(match path.starts_with("marks") {
-            true => Arc::new(Marks(file, self.gate.clone())),
+            true => Arc::new(GatedMarksFile(file, self.gate.clone())),
             false => file,
         })
     }
@@ -62,17 +62,17 @@ impl Disk for Gated {
 }
 
 /// A file of sync marks.
-struct Marks(Arc<dyn DiskFile>, Arc<Gate>);
+struct GatedMarksFile(Arc<dyn DiskFile>, Arc<Gate>);
 
-impl DiskFile for Marks {
+impl DiskFile for GatedMarksFile {
     fn read_at(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
         self.0.read_at(buf, position)
     }
-    fn read_at_now(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        self.0.read_at_now(buf, position)
+    fn read_at_nowait(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
+        self.0.read_at_nowait(buf, position)
     }
-    fn read_at_medium(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
-        self.0.read_at_medium(buf, position)
+    fn read_at_uncached(&self, buf: &mut [u8], position: u64) -> io::Result<usize> {
+        self.0.read_at_uncached(buf, position)
     }
     fn write_at(&self, slices: &[&[u8]], position: u64) -> io::Result<()> {
         let _open = self.1.marks.read().unwrap();

@@ -12,7 +12,7 @@ const OTHER: Peer = Peer {
     epoch: BrokerEpoch(1),
 };
 
-impl Bench {
+impl Fixture {
     /// Leads with a second in-sync replica, so nothing is committed until that one reports it.
     fn lead(&self, epoch: u32) {
         let lead = Role::Lead {
@@ -37,7 +37,7 @@ impl Bench {
     }
 
     /// Follows a leader that immediately reports a divergence at `end`.
-    fn cut(&self, epoch: u32, end: u64) {
+    fn truncate(&self, epoch: u32, end: u64) {
         self.follow(epoch);
         let last_epoch = self.view().last_epoch();
         let from = self.view().end();
@@ -57,7 +57,8 @@ impl Bench {
             log_start: Offset::ZERO,
         };
         let key = self.handle.key;
-        self.shard.send(Message::To(key, Input::Diverged(diverged)));
+        self.shard
+            .send(Message::Input(key, Input::Diverged(diverged)));
     }
 
     fn until_end(&self, end: u64) {
@@ -66,20 +67,20 @@ impl Bench {
 }
 
 #[test]
-fn a_record_that_was_cut_never_comes_back() {
+fn a_truncated_record_never_reappears() {
     let disk = SimDisk::new(1);
-    let bench = Bench::start_on(|_| Arc::new(disk.clone()));
-    let key = bench.handle.key;
+    let fixture = Fixture::start_on(|_| Arc::new(disk.clone()));
+    let key = fixture.handle.key;
     for round in 0..4 {
         // Append more than a segment. Each truncation also removes some of it.
-        bench.lead(2 + 2 * round);
+        fixture.lead(2 + 2 * round);
         for _ in 0..8 {
-            bench.append().unwrap();
+            fixture.append().unwrap();
         }
         let end = u64::from(2 + 3 * round);
-        bench.cut(3 + 2 * round, end);
-        bench.until_end(end);
-        let kept = bench.view().read(Offset::ZERO, Offset::MAX, usize::MAX);
+        fixture.truncate(3 + 2 * round, end);
+        fixture.until_end(end);
+        let kept = fixture.view().read(Offset::ZERO, Offset::MAX, usize::MAX);
         let kept = kept.unwrap().bytes;
         for seed in 0..20 {
             let crashed = Arc::new(disk.crash(Survival::Seeded(seed)));
@@ -96,27 +97,27 @@ fn a_record_that_was_cut_never_comes_back() {
             let context = format!("round {round}, seed {seed}");
             assert!(report.damaged.is_empty(), "{context}: {report:?}");
             assert_eq!(log.end(), Offset::new(end), "{context}");
-            let found = log.view().read(Offset::ZERO, Offset::MAX, usize::MAX);
-            assert_eq!(found.unwrap().bytes, kept, "{context}");
+            let recovered = log.view().read(Offset::ZERO, Offset::MAX, usize::MAX);
+            assert_eq!(recovered.unwrap().bytes, kept, "{context}");
         }
     }
-    assert!(!bench.storage.has_failed());
+    assert!(!fixture.storage.has_failed());
 }
 
 #[test]
-fn a_log_is_not_cut_while_its_sync_mark_may_still_be_raised() {
-    let (bench, gate) = gated();
-    bench.lead(2);
-    bench.append().unwrap();
+fn a_log_is_not_truncated_while_its_sync_mark_may_still_be_raised() {
+    let (fixture, gate) = gated();
+    fixture.lead(2);
+    fixture.append().unwrap();
     let closed = gate.marks.write().unwrap();
     // This append is confirmed before its mark is written.
-    bench.append().unwrap();
-    bench.cut(3, 1);
+    fixture.append().unwrap();
+    fixture.truncate(3, 1);
     std::thread::sleep(Duration::from_millis(200));
-    assert_eq!(bench.view().end(), Offset::new(2));
+    assert_eq!(fixture.view().end(), Offset::new(2));
     drop(closed);
-    bench.until_end(1);
-    let mark = bench.marks.get(bench.handle.key);
+    fixture.until_end(1);
+    let mark = fixture.marks.get(fixture.handle.key);
     assert_eq!(
         mark,
         MarkState::Valid {
@@ -126,12 +127,12 @@ fn a_log_is_not_cut_while_its_sync_mark_may_still_be_raised() {
 }
 
 #[test]
-fn what_a_follower_says_before_its_leader_has_heard_of_it_counts() {
-    let bench = Bench::start();
-    let key = bench.handle.key;
-    bench.lead(2);
-    bench.append().unwrap();
-    bench.follow(3);
+fn a_fetch_that_arrives_before_the_leader_role_counts() {
+    let fixture = Fixture::start();
+    let key = fixture.handle.key;
+    fixture.lead(2);
+    fixture.append().unwrap();
+    fixture.follow(3);
     let fetch = Fetch {
         leader_epoch: LeaderEpoch(4),
         from: Offset::new(1),
@@ -142,24 +143,30 @@ fn what_a_follower_says_before_its_leader_has_heard_of_it_counts() {
         is_leaving: false,
     };
     let by = OTHER;
-    bench.shard.send(Message::Fetched { key, by, fetch });
-    bench.lead(4);
-    let committed = || bench.handle.published().unwrap().high_watermark;
-    bench.until(|_| committed() == Offset::new(1));
+    fixture.shard.send(Message::FollowerFetch {
+        key,
+        follower: by,
+        fetch,
+    });
+    fixture.lead(4);
+    let committed = || fixture.handle.published().unwrap().high_watermark;
+    fixture.until(|_| committed() == Offset::new(1));
 }
 
 #[test]
-fn a_response_for_a_closed_replica_gives_its_memory_back() {
-    let bench = Bench::start();
-    let key = bench.handle.key;
+fn a_response_for_a_closed_replica_releases_its_memory() {
+    let fixture = Fixture::start();
+    let key = fixture.handle.key;
     let (done, closed) = oneshot::channel();
-    bench.shard.send(Message::Close { key, done });
+    fixture.shard.send(Message::Close { key, done });
     closed.blocking_recv().unwrap();
 
     let responses = Arc::new(tokio::sync::Semaphore::new(2));
     let memory = Arc::new([(); 2].map(|()| responses.clone().try_acquire_owned().unwrap()));
     let input = Input::Tick;
-    bench.shard.send(Message::Replicate { key, input, memory });
+    fixture
+        .shard
+        .send(Message::Replicate { key, input, memory });
     WAIT.until_blocking("the memory is free", || {
         responses.try_acquire_many(2).ok().map(drop)
     });

@@ -20,7 +20,7 @@ pub(crate) const APPEND: &str = "/headwater.internal.v1.ForwardService/Append";
 
 /// How a batch is to be appended.
 #[derive(Debug)]
-pub(crate) struct Terms {
+pub(crate) struct AppendOptions {
     pub(crate) acks: Acks,
     pub(crate) expected_offset: Option<Offset>,
     pub(crate) order: Option<Order>,

@@ -34,26 +34,26 @@ use super::super::{Followers, Leaders};
 use super::relay::Relay;
 use crate::clock::Clock;
 use crate::findings::Findings;
-use crate::limits::REPLICATION_ANSWER_BYTES_MAX;
-use crate::memory::{FollowerMemory, LimitSource, Memory, MemoryLimit, MemorySplit, Needs};
+use crate::limits::REPLICATION_RESPONSE_BYTES_MAX;
+use crate::memory::{FollowerMemory, LimitSource, Memory, MemoryLimit, MemoryNeeds, MemorySplit};
 use crate::metadata::Reconciler;
 use crate::metrics::Metrics;
 use crate::partition::handle::PartitionHandle;
+use crate::partition::published::PublishedState;
 use crate::partition::registry::Registry;
 use crate::partition::shard;
-use crate::partition::shown::Published;
 use crate::partition::syncer::ShardEnv;
 use crate::partition::wait::Waiter;
 use crate::peer::{PeerChannel, Peers};
 use crate::replication::{Fetches, InSyncProposals};
-use crate::rpc::Uncopied;
+use crate::rpc::ZeroCopyService;
 use crate::secret::Secret;
 use crate::session::Session;
 use crate::storage::Storage;
 
 pub(super) const CLUSTER: ClusterId = ClusterId(Uuid::from_u128(0xC1));
 pub(super) const TOPIC: TopicId = TopicId(Uuid::from_u128(0x70));
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 const SHARDS: usize = 2;
 
 /// Builds the image of a cluster with one topic.
@@ -130,13 +130,13 @@ impl Nodes {
             .map(|id| Node::start(BrokerId(id), image, &runtime, &addresses))
             .collect();
         let nodes = Nodes { nodes, runtime };
-        nodes.carry_out(image);
+        nodes.reconcile(image);
         nodes
     }
 
     /// Reconciles every broker with `image`.
-    pub(super) fn carry_out(&self, image: &Image) {
-        self.nodes.iter().for_each(|node| node.carry_out(image));
+    pub(super) fn reconcile(&self, image: &Image) {
+        self.nodes.iter().for_each(|node| node.reconcile(image));
     }
 
     /// Applies the leader's ISR proposals until all replicas of the partition are in sync.
@@ -149,13 +149,13 @@ impl Nodes {
             let leader = self.node(partition.leader.unwrap());
             let change = self.run(leader.in_sync.next(leader.id));
             image.apply(&change.into()).unwrap();
-            self.carry_out(image);
+            self.reconcile(image);
         }
     }
 
     /// Runs `task` to completion, panicking after a timeout.
     pub(super) fn run<T>(&self, task: impl Future<Output = T>) -> T {
-        let task = async { tokio::time::timeout(PATIENCE, task).await };
+        let task = async { tokio::time::timeout(TIMEOUT, task).await };
         self.runtime.block_on(task).expect("the task timed out")
     }
 
@@ -207,14 +207,14 @@ impl Node {
             retention_interval: Duration::from_millis(100),
             fetches: fetches.clone(),
             in_sync: in_sync.clone(),
-            session: Session::endless(),
+            session: Session::never_expiring(),
         });
         let shards = (0..SHARDS).map(|index| shard::start(index, env.clone()).unwrap());
         let registry = Arc::new(Registry::new(shards.collect(), marks));
         let reconciler = Reconciler {
             unopened: Default::default(),
             removed: Default::default(),
-            own: id,
+            own_id: id,
             defaults: EffectiveConfig::default(),
             background_sync_ms: 10_000,
             tier: None,
@@ -234,16 +234,16 @@ impl Node {
         let peer = peer(&image.load(), id);
         let relay = runtime.block_on(serve(image.clone(), registry.clone(), clock));
         addresses.lock().insert(id, relay.address);
-        let (ways, addresses) = (peers.clone(), addresses.clone());
+        let (connections, addresses) = (peers.clone(), addresses.clone());
         let connect = move |_: &Image, broker: BrokerId| -> Option<PeerChannel> {
             let address = addresses.lock().get(&broker).copied()?;
-            ways.at(&address.to_string())
+            connections.channel_to_address(&address.to_string())
         };
         let newest = image.clone();
         let newest = Arc::new(move || newest.load_full());
         let followers = Followers {
             cluster: CLUSTER,
-            own: id,
+            own_id: id,
             image: newest,
             fetches,
             registry: registry.clone(),
@@ -265,10 +265,10 @@ impl Node {
         }
     }
 
-    pub(super) fn carry_out(&self, image: &Image) {
+    pub(super) fn reconcile(&self, image: &Image) {
         self.image.store(Arc::new(image.clone()));
         let image = self.image.load_full();
-        self.reconciler.lock().carry_out(image, false);
+        self.reconciler.lock().reconcile(image, false);
     }
 
     pub(super) fn dispose(&self) {
@@ -284,26 +284,33 @@ impl Node {
         self.registry.get(key)
     }
 
-    pub(super) fn shown(&self, key: PartitionKey) -> Arc<Published> {
+    pub(super) fn published(&self, key: PartitionKey) -> Arc<PublishedState> {
         self.registry.get(key).unwrap().published().unwrap()
     }
 
     /// Waits until the partition's published state satisfies `condition`.
-    pub(super) async fn until(&self, key: PartitionKey, so: impl Fn(&Published) -> bool) {
+    pub(super) async fn until(
+        &self,
+        key: PartitionKey,
+        condition: impl Fn(&PublishedState) -> bool,
+    ) {
         let handle = self.registry.get(key).unwrap();
         let waiter = Arc::new(Waiter::default());
         loop {
-            handle.shown.watch(&waiter, 0);
-            if handle.published().is_some_and(|shown| so(&shown)) {
+            handle.publisher.watch(&waiter, 0);
+            if handle
+                .published()
+                .is_some_and(|published| condition(&published))
+            {
                 return;
             }
-            waiter.news().await;
+            waiter.updated().await;
         }
     }
 
     /// Returns all batches of the log.
     pub(super) fn bytes(&self, key: PartitionKey) -> Bytes {
-        let view = self.shown(key).view.clone();
+        let view = self.published(key).view.clone();
         let read = view.read(view.log_start(), Offset::MAX, usize::MAX);
         read.unwrap().bytes
     }
@@ -320,7 +327,7 @@ impl Node {
     }
 
     /// Opens a replication stream to this broker, posing as `peer`.
-    pub(super) async fn say_hello(&self, cluster: String, peer: Peer) -> Result<(), Status> {
+    pub(super) async fn open_stream(&self, cluster: String, peer: Peer) -> Result<(), Status> {
         let (requests, body) = mpsc::channel(1);
         let follower = v1::ReplicateFollower {
             cluster_id: cluster,
@@ -333,11 +340,19 @@ impl Node {
             padding: Default::default(),
         };
         requests.try_send(first).unwrap();
-        let way = self.peers.at(&self.relay.address.to_string()).unwrap();
+        let channel = self
+            .peers
+            .channel_to_address(&self.relay.address.to_string())
+            .unwrap();
         let body = ReceiverStream::new(body);
-        call::<_, _, v1::ReplicateResponse>(way, REPLICATE, body, REPLICATION_ANSWER_BYTES_MAX)
-            .await
-            .map(drop)
+        call::<_, _, v1::ReplicateResponse>(
+            channel,
+            REPLICATE,
+            body,
+            REPLICATION_RESPONSE_BYTES_MAX,
+        )
+        .await
+        .map(drop)
     }
 }
 
@@ -347,8 +362,8 @@ async fn serve(image: Arc<ArcSwap<Image>>, registry: Arc<Registry>, clock: Clock
         bytes: 1 << 30,
         source: LimitSource::Setting,
     };
-    let split = MemorySplit::divide(&limit, &Needs::default()).unwrap();
-    let (serving, unserved) = watch::channel(false);
+    let split = MemorySplit::divide(&limit, &MemoryNeeds::default()).unwrap();
+    let (serving, stopped_serving) = watch::channel(false);
     let leaders = Leaders {
         cluster: CLUSTER,
         image: Arc::new(move || image.load_full()),
@@ -356,12 +371,12 @@ async fn serve(image: Arc<ArcSwap<Image>>, registry: Arc<Registry>, clock: Clock
         memory: Memory::new(&split, false).peers,
         clock,
         throttle: super::super::MoveThrottle::new(u64::MAX),
-        unserved,
+        stopped_serving,
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let relay = Relay::start(listener.local_addr().unwrap()).await;
     let served = tonic::transport::Server::builder()
-        .add_service(Uncopied(Arc::new(leaders)))
+        .add_service(ZeroCopyService(Arc::new(leaders)))
         .serve_with_incoming(TcpListenerStream::new(listener));
     tokio::spawn(async move {
         drop(served.await);

@@ -14,7 +14,7 @@ pub(super) struct Relay {
     pub(super) address: SocketAddr,
     bytes: Arc<AtomicU64>,
     is_open: Arc<watch::Sender<bool>>,
-    cuts: Arc<watch::Sender<u64>>,
+    disconnects: Arc<watch::Sender<u64>>,
 }
 
 impl Relay {
@@ -24,28 +24,28 @@ impl Relay {
             address: listener.local_addr().unwrap(),
             bytes: Arc::default(),
             is_open: Arc::new(watch::Sender::new(true)),
-            cuts: Arc::default(),
+            disconnects: Arc::default(),
         };
         let shared = relay.clone();
         tokio::spawn(async move {
-            while let Ok((near, _)) = listener.accept().await {
-                tokio::spawn(shared.clone().pass(near, to));
+            while let Ok((client, _)) = listener.accept().await {
+                tokio::spawn(shared.clone().forward(client, to));
             }
         });
         relay
     }
 
-    async fn pass(self, near: TcpStream, to: SocketAddr) {
-        let mut cuts = self.cuts.subscribe();
+    async fn forward(self, client: TcpStream, to: SocketAddr) {
+        let mut disconnects = self.disconnects.subscribe();
         drop(self.is_open.subscribe().wait_for(|is_open| *is_open).await);
-        let far = TcpStream::connect(to).await.unwrap();
-        near.set_nodelay(true).unwrap();
-        far.set_nodelay(true).unwrap();
-        let ((near_out, near_in), (far_out, far_in)) = (near.into_split(), far.into_split());
+        let upstream = TcpStream::connect(to).await.unwrap();
+        client.set_nodelay(true).unwrap();
+        upstream.set_nodelay(true).unwrap();
+        let ((near_out, near_in), (far_out, far_in)) = (client.into_split(), upstream.into_split());
         tokio::select! {
             () = self.copy(near_out, far_in) => {}
             () = self.copy(far_out, near_in) => {}
-            _ = cuts.changed() => {}
+            _ = disconnects.changed() => {}
         }
     }
 
@@ -69,17 +69,17 @@ impl Relay {
     }
 
     /// Drops all current connections.
-    pub(super) fn cut(&self) {
-        self.cuts.send_modify(|cuts| *cuts += 1);
+    pub(super) fn disconnect_all(&self) {
+        self.disconnects.send_modify(|count| *count += 1);
     }
 
     /// Blocks new connections.
-    pub(super) fn close(&self) {
+    pub(super) fn block(&self) {
         self.is_open.send_replace(false);
     }
 
     /// Unblocks new connections.
-    pub(super) fn open(&self) {
+    pub(super) fn unblock(&self) {
         self.is_open.send_replace(true);
     }
 }

@@ -19,14 +19,14 @@ pub(super) fn transport(encrypted: bool) -> anyhow::Result<HttpTransporter> {
         false => builder().tls_certs_only([]).build(),
         true => builder().build().or_else(|error| {
             tracing::info!(%error, "no system root certificates found; using Mozilla's");
-            builder().tls_certs_only(mozilla()).build()
+            builder().tls_certs_only(mozilla_roots()).build()
         }),
     };
     let client = client.context("tier.url: cannot set up TLS")?;
     Ok(HttpTransporter::new(ReqwestTransport::new(client)))
 }
 
-fn mozilla() -> impl Iterator<Item = reqwest::Certificate> {
+fn mozilla_roots() -> impl Iterator<Item = reqwest::Certificate> {
     let authorities = webpki_root_certs::TLS_SERVER_ROOT_CERTS.iter();
     authorities.filter_map(|der| reqwest::Certificate::from_der(der).ok())
 }

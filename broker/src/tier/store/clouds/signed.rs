@@ -11,45 +11,45 @@ use opendal::{Buffer, HttpBody, HttpTransport, HttpTransporter, Operator};
 use reqsign_core::{Context, OsEnv, SignRequest, Signer, SigningCredential};
 use reqsign_file_read_tokio::TokioFileRead;
 
-use super::answer;
+use super::response;
 use super::sources::Sources;
 
 /// A transport that signs opendal's requests.
-struct Signed<C: SigningCredential> {
+struct SigningTransport<C: SigningCredential> {
     signer: Signer<C>,
     http: HttpTransporter,
 }
 
 /// Installs a signing transport in an operator, which must be configured to skip its own signing.
-pub(super) fn signed<C: SigningCredential>(
+pub(super) fn with_signing<C: SigningCredential>(
     operator: Operator,
     http: HttpTransporter,
     credentials: Sources<C>,
-    way: impl SignRequest<Credential = C>,
+    request_signer: impl SignRequest<Credential = C>,
 ) -> Operator {
     let context = Context::new()
         .with_file_read(TokioFileRead)
         .with_http_send(http.clone())
         .with_env(OsEnv);
-    let signer = Signer::new(context, credentials, way);
-    let transport = HttpTransporter::new(Signed { signer, http });
+    let signer = Signer::new(context, credentials, request_signer);
+    let transport = HttpTransporter::new(SigningTransport { signer, http });
     let context = operator.context().with_http_transport(transport);
     operator.with_context(context)
 }
 
-impl<C: SigningCredential> HttpTransport for Signed<C> {
+impl<C: SigningCredential> HttpTransport for SigningTransport<C> {
     async fn fetch(&self, request: Request<Buffer>) -> opendal::Result<Response<HttpBody>> {
         let (mut parts, body) = request.into_parts();
         let signed = self.signer.sign(&mut parts, None).await;
-        signed.map_err(|error| not_signed(&error))?;
+        signed.map_err(|error| signing_error(&error))?;
         // The client sets this itself, as the HTTP version requires.
         parts.headers.remove(header::HOST);
-        let answer = self.http.fetch(Request::from_parts(parts, body)).await?;
-        answer::judged(answer).await
+        let response = self.http.fetch(Request::from_parts(parts, body)).await?;
+        response::classify(response).await
     }
 }
 
-fn not_signed(error: &reqsign_core::Error) -> opendal::Error {
+fn signing_error(error: &reqsign_core::Error) -> opendal::Error {
     let kind = match error.is_retryable() {
         true => StoreErrorKind::Unavailable,
         false => StoreErrorKind::Denied,
@@ -59,10 +59,10 @@ fn not_signed(error: &reqsign_core::Error) -> opendal::Error {
     while let Some(source) = root.source() {
         root = source;
     }
-    let (what, why) = (error.to_string(), root.to_string());
-    let said = match what == why {
-        true => what,
-        false => format!("{what}: {why}"),
+    let (message, cause) = (error.to_string(), root.to_string());
+    let detail = match message == cause {
+        true => message,
+        false => format!("{message}: {cause}"),
     };
-    answer::error(kind, said)
+    response::error(kind, detail)
 }

@@ -36,39 +36,42 @@ impl<C: Debug + Send + Sync + Unpin + 'static> ProvideCredential for Sources<C> 
 /// The machine's role, from the cloud's metadata service. Most machines outside a cloud have no
 /// such service, so a failure is an error only if it has responded before.
 #[derive(Debug)]
-struct Machine<P> {
+struct MachineRole<P> {
     role: P,
     /// Environment variables that configure the pod's own identity.
-    own: &'static [&'static str],
-    has_answered: AtomicBool,
+    pod_identity_vars: &'static [&'static str],
+    has_responded: AtomicBool,
 }
 
-fn machine<P: ProvideCredential>(role: P, own: &'static [&'static str]) -> Source<P::Credential> {
-    Box::new(Machine {
+fn machine_role<P: ProvideCredential>(
+    role: P,
+    pod_identity_vars: &'static [&'static str],
+) -> Source<P::Credential> {
+    Box::new(MachineRole {
         role,
-        own,
-        has_answered: AtomicBool::new(false),
+        pod_identity_vars,
+        has_responded: AtomicBool::new(false),
     })
 }
 
-impl<P: ProvideCredential> ProvideCredential for Machine<P> {
+impl<P: ProvideCredential> ProvideCredential for MachineRole<P> {
     type Credential = P::Credential;
 
     async fn provide_credential(&self, context: &Context) -> Result<Option<P::Credential>> {
         let is_set = |name: &&&str| context.env_var(name).is_some_and(|value| !value.is_empty());
-        if let Some(name) = self.own.iter().find(is_set) {
+        if let Some(name) = self.pod_identity_vars.iter().find(is_set) {
             return Err(Error::credential_invalid(format!(
                 "{name} is set, but provides no credentials"
             )));
         }
         match self.role.provide_credential(context).await {
-            Err(error) if !self.has_answered.load(Ordering::Relaxed) => {
+            Err(error) if !self.has_responded.load(Ordering::Relaxed) => {
                 tracing::debug!(%error, "no credentials from the machine's role");
                 Ok(None)
             }
-            given => {
-                self.has_answered.store(true, Ordering::Relaxed);
-                given
+            result => {
+                self.has_responded.store(true, Ordering::Relaxed);
+                result
             }
         }
     }
@@ -77,7 +80,7 @@ impl<P: ProvideCredential> ProvideCredential for Machine<P> {
 /// Returns the credential providers for S3.
 pub(super) fn aws(files: Option<&Credentials>) -> anyhow::Result<Sources<aws::Credential>> {
     let Some(files) = files else {
-        let own = &[
+        let pod_identity_vars = &[
             "AWS_WEB_IDENTITY_TOKEN_FILE",
             "AWS_CONTAINER_CREDENTIALS_FULL_URI",
             "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
@@ -89,15 +92,15 @@ pub(super) fn aws(files: Option<&Credentials>) -> anyhow::Result<Sources<aws::Cr
             Box::new(aws::AssumeRoleWithWebIdentityCredentialProvider::default()),
             Box::new(aws::ProcessCredentialProvider::default()),
             Box::new(aws::ECSCredentialProvider::default()),
-            machine(aws::IMDSv2CredentialProvider::default(), own),
+            machine_role(aws::IMDSv2CredentialProvider::default(), pod_identity_vars),
         ]));
     };
     let (id, secret) = (files.get("access_key_id")?, files.get("secret_access_key")?);
-    let mut given = aws::StaticCredentialProvider::new(id, secret);
+    let mut provider = aws::StaticCredentialProvider::new(id, secret);
     if let Some(token) = files.find("session_token") {
-        given = given.with_session_token(token);
+        provider = provider.with_session_token(token);
     }
-    Ok(Sources(vec![Box::new(given)]))
+    Ok(Sources(vec![Box::new(provider)]))
 }
 
 /// Returns the credential providers for Google Cloud Storage.
@@ -107,11 +110,11 @@ pub(super) fn google(files: Option<&Credentials>) -> anyhow::Result<Sources<goog
         return Ok(Sources(vec![
             Box::new(google::EnvCredentialProvider::new().with_scope(GOOGLE_SCOPE)),
             Box::new(google::WellKnownCredentialProvider::new().with_scope(GOOGLE_SCOPE)),
-            machine(role, &["GOOGLE_APPLICATION_CREDENTIALS"]),
+            machine_role(role, &["GOOGLE_APPLICATION_CREDENTIALS"]),
         ]));
     };
-    let given = google::StaticCredentialProvider::new(files.google_json()?);
-    Ok(Sources(vec![Box::new(given.with_scope(GOOGLE_SCOPE))]))
+    let provider = google::StaticCredentialProvider::new(files.google_json()?);
+    Ok(Sources(vec![Box::new(provider.with_scope(GOOGLE_SCOPE))]))
 }
 
 pub(super) fn google_signer() -> google::RequestSigner {
@@ -129,14 +132,15 @@ pub(super) fn azure(
             Box::new(azure::ClientCertificateCredentialProvider::new()),
             Box::new(azure::ClientSecretCredentialProvider::new()),
             Box::new(azure::WorkloadIdentityCredentialProvider::new()),
-            machine(
+            machine_role(
                 azure::ImdsCredentialProvider::new(),
                 &["AZURE_FEDERATED_TOKEN_FILE"],
             ),
         ]));
     };
-    let given = azure::StaticCredentialProvider::new_shared_key(account, files.get("account_key")?);
-    Ok(Sources(vec![Box::new(given)]))
+    let provider =
+        azure::StaticCredentialProvider::new_shared_key(account, files.get("account_key")?);
+    Ok(Sources(vec![Box::new(provider)]))
 }
 
 #[cfg(test)]
@@ -154,13 +158,13 @@ mod tests {
     /// any caller.
     #[derive(Clone, Debug, Default)]
     struct Cloud {
-        asked: Arc<Mutex<Vec<String>>>,
+        requested_hosts: Arc<Mutex<Vec<String>>>,
     }
 
     impl HttpSend for Cloud {
         async fn http_send(&self, request: Request<Bytes>) -> Result<Response<Bytes>> {
             let host = request.uri().host().unwrap_or_default();
-            self.asked.lock().unwrap().push(host.to_owned());
+            self.requested_hosts.lock().unwrap().push(host.to_owned());
             let status = if host.starts_with("169.254") {
                 200
             } else {
@@ -193,35 +197,44 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_role_of_a_pod_that_cannot_be_had_now_is_not_replaced_by_the_machines() {
+    async fn an_unavailable_pod_role_does_not_fall_back_to_the_machine_role() {
         let cloud = Cloud::default();
         let variables = [
             ("AWS_ROLE_ARN", "arn:aws:iam::1:role/pod"),
             ("AWS_WEB_IDENTITY_TOKEN_FILE", "/token"),
         ];
-        let given = aws(None).unwrap();
-        let given = given.provide_credential(&context(&cloud, &variables)).await;
-        assert!(given.unwrap_err().is_retryable());
-        assert_eq!(*cloud.asked.lock().unwrap(), ["sts.amazonaws.com"]);
+        let provided = aws(None).unwrap();
+        let provided = provided
+            .provide_credential(&context(&cloud, &variables))
+            .await;
+        assert!(provided.unwrap_err().is_retryable());
+        assert_eq!(
+            *cloud.requested_hosts.lock().unwrap(),
+            ["sts.amazonaws.com"]
+        );
     }
 
     #[tokio::test]
-    async fn an_identity_that_is_named_and_cannot_be_read_is_not_replaced_by_the_machines() {
+    async fn an_unreadable_configured_identity_does_not_fall_back_to_the_machine_role() {
         let variables = [
             ("AZURE_TENANT_ID", "tenant"),
             ("AZURE_CLIENT_ID", "pod"),
             ("AZURE_FEDERATED_TOKEN_FILE", "/missing"),
         ];
         let cloud = Cloud::default();
-        let given = azure("acme", None).unwrap();
-        let given = given.provide_credential(&context(&cloud, &variables)).await;
-        let error = given.unwrap_err().to_string();
+        let provided = azure("acme", None).unwrap();
+        let provided = provided
+            .provide_credential(&context(&cloud, &variables))
+            .await;
+        let error = provided.unwrap_err().to_string();
         assert!(error.contains("AZURE_FEDERATED_TOKEN_FILE"), "{error}");
-        let given = google(None).unwrap();
+        let provided = google(None).unwrap();
         let variables = [("GOOGLE_APPLICATION_CREDENTIALS", "/missing")];
-        let given = given.provide_credential(&context(&cloud, &variables)).await;
-        given.unwrap_err();
-        assert!(cloud.asked.lock().unwrap().is_empty());
+        let provided = provided
+            .provide_credential(&context(&cloud, &variables))
+            .await;
+        provided.unwrap_err();
+        assert!(cloud.requested_hosts.lock().unwrap().is_empty());
     }
 
     /// Returns the scripted results, last first.
@@ -232,20 +245,20 @@ mod tests {
         type Credential = &'static str;
 
         async fn provide_credential(&self, _: &Context) -> Result<Option<&'static str>> {
-            let given = self.0.lock().unwrap().pop().unwrap();
-            let unwell = || Error::unexpected("no answer").set_retryable(true);
-            given.map(Some).ok_or_else(unwell)
+            let scripted = self.0.lock().unwrap().pop().unwrap();
+            let unavailable = || Error::unexpected("no answer").set_retryable(true);
+            scripted.map(Some).ok_or_else(unavailable)
         }
     }
 
     #[tokio::test]
-    async fn a_machine_that_never_gave_a_role_has_none_and_one_that_did_is_unwell() {
+    async fn a_machine_role_failure_is_an_error_only_after_an_earlier_success() {
         let role = Role(Mutex::new(vec![None, Some("role"), None]));
-        let machine = machine(role, &[]);
+        let machine = machine_role(role, &[]);
         let context = context(&Cloud::default(), &[]);
-        let given = async || machine.provide_credential_dyn(&context).await;
-        assert_eq!(given().await.unwrap(), None);
-        assert_eq!(given().await.unwrap(), Some("role"));
-        assert!(given().await.unwrap_err().is_retryable());
+        let provide = async || machine.provide_credential_dyn(&context).await;
+        assert_eq!(provide().await.unwrap(), None);
+        assert_eq!(provide().await.unwrap(), Some("role"));
+        assert!(provide().await.unwrap_err().is_retryable());
     }
 }

@@ -136,7 +136,7 @@ impl Bar {
     }
 
     fn show(&self, progress: Progress) {
-        if let Progress::WaitingBehindFence { left } = progress {
+        if let Progress::WaitingAfterFence { remaining: left } = progress {
             self.waits.call_once(|| {
                 let wait = show_duration(round(left));
                 self.bar.suspend(|| {
@@ -164,7 +164,7 @@ fn text(progress: Progress) -> String {
             show_many(objects, "object"),
             show_bytes(bytes),
         ),
-        Progress::WaitingBehindFence { left } => {
+        Progress::WaitingAfterFence { remaining: left } => {
             format!("waiting for the fence, {} left", show_duration(round(left)))
         }
         Progress::Writing {
@@ -201,7 +201,7 @@ mod tests {
         );
         let left = Duration::from_millis(599_100);
         assert_eq!(
-            text(Progress::WaitingBehindFence { left }),
+            text(Progress::WaitingAfterFence { remaining: left }),
             "waiting for the fence, 10m left"
         );
     }

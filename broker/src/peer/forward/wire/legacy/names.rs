@@ -20,12 +20,12 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::Legacy;
-use crate::peer::forward::GroupQuestion;
-use crate::peer::forward::wire::{DecodeError, Terms};
+use crate::peer::forward::CoordinatorRequest;
+use crate::peer::forward::wire::{AppendOptions, DecodeError};
 
 type PipelineJson = <PipelinePosition as Legacy>::Json;
 
-object!(Terms {
+object!(AppendOptions {
     "acks" => acks: Acks,
     "expected_offset" => expected_offset: Option<Offset>,
     "order" => order: Option<Order>,
@@ -97,7 +97,7 @@ object!(AppendedBatch {
 
 object!(PartitionKey { "topic" => topic: Uuid, "index" => index: u32 });
 
-tagged!(GroupQuestion {
+tagged!(CoordinatorRequest {
     "Of" => Of(group: GroupKey, request: group::Request),
     "List" => List {
         "namespace" => namespace: Option<String>,

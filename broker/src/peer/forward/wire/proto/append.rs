@@ -4,9 +4,9 @@ use headwater_core::replica::{Acks, DuplicateMatch, Order, Outcome, PipelinePosi
 use headwater_proto::internal::v1::{self, Empty};
 
 use super::Proto;
-use crate::peer::forward::wire::{DecodeError, Terms};
+use crate::peer::forward::wire::{AppendOptions, DecodeError};
 
-message!(Terms => AppendOptions {
+message!(AppendOptions => AppendOptions {
     acks => acks,
     expected_offset => expected_offset,
     order => order,

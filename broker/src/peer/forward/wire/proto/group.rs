@@ -5,11 +5,11 @@ use headwater_log::PartitionKey;
 use headwater_proto::internal::v1::{self, Empty, EntryResults};
 
 use super::Proto;
-use crate::peer::forward::GroupQuestion;
+use crate::peer::forward::CoordinatorRequest;
 use crate::peer::forward::wire::DecodeError;
 
-oneof!(GroupQuestion => CoordinatorRequest in coordinator_request {
-    Of(group, request) => Group(Group { group, request }),
+oneof!(CoordinatorRequest => CoordinatorRequest in coordinator_request {
+    Group(group, request) => Group(Group { group, request }),
     List { namespace, after, max: limit } => List(List { namespace, after, limit }),
 });
 

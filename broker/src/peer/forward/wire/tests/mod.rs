@@ -72,7 +72,7 @@ fn values_that_cef6a7d_lacks_survive_both_encodings() {
                 PipelinePosition::First,
                 PipelinePosition::Resent,
             ];
-            let options = |pipeline| Terms {
+            let options = |pipeline| AppendOptions {
                 pipeline,
                 ..samples::append_options().remove(0)
             };
@@ -127,7 +127,7 @@ fn malformed_messages_are_errors_that_name_the_cause() {
             "unknown variant `New`",
         ),
         (
-            error::<_, Terms>(
+            error::<_, AppendOptions>(
                 Some(v1::AppendOptions {
                     acks: 0,
                     ..options()
@@ -137,7 +137,7 @@ fn malformed_messages_are_errors_that_name_the_cause() {
             "invalid AppendAcks",
         ),
         (
-            error::<_, Terms>(
+            error::<_, AppendOptions>(
                 Some(v1::AppendOptions {
                     duplicate_match: None,
                     ..options()
@@ -147,7 +147,7 @@ fn malformed_messages_are_errors_that_name_the_cause() {
             "DuplicateMatch is missing",
         ),
         (
-            error::<_, Terms>(
+            error::<_, AppendOptions>(
                 Some(v1::AppendOptions {
                     expected_offset: Some(u64::MAX),
                     ..options()

@@ -15,10 +15,10 @@ use headwater_log::{AppendedBatch, PartitionKey};
 use headwater_record::{LeaderEpoch, Offset};
 use uuid::Uuid;
 
-use crate::peer::forward::{GroupQuestion, Terms};
+use crate::peer::forward::{AppendOptions, CoordinatorRequest};
 
-pub(super) fn append_options() -> Vec<Terms> {
-    let options = |acks, duplicate_if| Terms {
+pub(super) fn append_options() -> Vec<AppendOptions> {
+    let options = |acks, duplicate_if| AppendOptions {
         acks,
         expected_offset: None,
         order: None,
@@ -28,7 +28,7 @@ pub(super) fn append_options() -> Vec<Terms> {
     vec![
         options(Acks::None, DuplicateMatch::SameBytes),
         options(Acks::Leader, DuplicateMatch::SameRecords { arrived_ms: -1 }),
-        Terms {
+        AppendOptions {
             expected_offset: Some(Offset::ZERO),
             order: Some(Order {
                 stream: OrderStream(u64::MAX),
@@ -93,7 +93,7 @@ pub(super) fn append_results() -> Vec<Result<Outcome, replica::Rejection>> {
         .collect()
 }
 
-pub(super) fn group_requests() -> Vec<GroupQuestion> {
+pub(super) fn group_requests() -> Vec<CoordinatorRequest> {
     use group::Request;
     let caller = || group::Caller {
         member: member("m"),
@@ -139,12 +139,12 @@ pub(super) fn group_requests() -> Vec<GroupQuestion> {
         Request::Delete,
     ];
     let lists = [
-        GroupQuestion::List {
+        CoordinatorRequest::List {
             namespace: None,
             after: None,
             max: usize::MAX,
         },
-        GroupQuestion::List {
+        CoordinatorRequest::List {
             namespace: Some("shop".into()),
             after: Some(key()),
             max: 1,
@@ -153,7 +153,7 @@ pub(super) fn group_requests() -> Vec<GroupQuestion> {
     requests
         .into_iter()
         .chain(classic_requests().into_iter().map(Request::Classic))
-        .map(|request| GroupQuestion::Of(key(), request))
+        .map(|request| CoordinatorRequest::Group(key(), request))
         .chain(lists)
         .collect()
 }

@@ -181,7 +181,7 @@ pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
 fn settings(args: &headwater_broker::args::Args) -> Result<(RawConfig, Settings), ConfigError> {
     let layers = args.layers(std::iter::empty())?;
     let raw = RawConfig::read(&layers)?;
-    let settings = Settings::parse(&raw, &Machine::this()?)?;
+    let settings = Settings::parse(&raw, &Machine::detect()?)?;
     Ok((raw, settings))
 }
 

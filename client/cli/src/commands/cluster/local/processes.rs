@@ -48,7 +48,7 @@ impl Processes {
         let failed = |error: io::Error| {
             Failure::new(format!("cannot start {}", way.name())).why(error.to_string())
         };
-        let machine = Machine::this();
+        let machine = Machine::detect();
         let machine = machine.map_err(|error| failed(io::Error::other(error)))?;
         let memory_bytes = machine.memory.bytes / places.ways.len() as u64;
         let program = self.program.clone().map_or_else(std::env::current_exe, Ok);

@@ -1,0 +1,391 @@
+//! Decodes batches for clients that want plain records, within the response's memory budget.
+//!
+//! A well-compressed batch takes far more memory decoded than stored, so a response holds no more
+//! decoded bytes than it has reserved. If not even its first batch fits, it requests memory for the
+//! largest possible batch. If that is unavailable, one response at a time may exceed the budget, by
+//! one batch. Decoding a batch takes about twice its decoded size plus the codec's own memory, so
+//! only a few are decoded concurrently.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use headwater_record::{Compression, Offset, Record, RecordError, StoredRecord};
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+
+use super::super::{Broker, blocking};
+use super::{PartitionRead, Payload};
+use crate::error::BrokerError;
+use crate::limits::{
+    CONCURRENT_DECODES_MAX, DECODED_BYTES_MAX, FETCH_STARVED_BYTES, PLAIN_RECORDS_MAX,
+};
+use crate::memory::ResponseMemory;
+use crate::net::CloseHandle;
+
+/// Limits the number of responses that are decoded concurrently.
+pub(in crate::facade) struct DecodePermits(Arc<Semaphore>);
+
+impl Default for DecodePermits {
+    fn default() -> DecodePermits {
+        DecodePermits(Arc::new(Semaphore::new(CONCURRENT_DECODES_MAX)))
+    }
+}
+
+impl Broker {
+    /// Decodes the fetched batches within the reserved memory. If not even one batch fits, requests
+    /// memory for the largest possible batch; if that times out, the response is empty.
+    pub(super) async fn decode_reads(
+        &self,
+        reads: Vec<PartitionRead>,
+        response_bytes: usize,
+        mut memory: ResponseMemory,
+        reader: &CloseHandle,
+    ) -> (Vec<PartitionRead>, ResponseMemory) {
+        let budget = DecodeBudget::new(memory.bytes().max(FETCH_STARVED_BYTES), response_bytes);
+        let (mut reads, mut decoded) = self.decode_within(reads, budget).await;
+        if decoded.is_none() {
+            if !self.reserve_for_largest_batch(&mut memory, reader).await {
+                reads.iter_mut().for_each(PartitionRead::omit);
+                return (reads, memory);
+            }
+            let budget = DecodeBudget::new(DECODED_BYTES_MAX, response_bytes);
+            (reads, decoded) = self.decode_within(reads, budget).await;
+        }
+        memory.shrink_to(decoded.unwrap_or_default());
+        (reads, memory)
+    }
+
+    /// Returns the reads and their decoded size, which is `None` if not even one batch fits.
+    async fn decode_within(
+        &self,
+        mut reads: Vec<PartitionRead>,
+        budget: DecodeBudget,
+    ) -> (Vec<PartitionRead>, Option<usize>) {
+        // Fails only if the semaphore is closed, which never happens.
+        let permit = self.shared.decode_permits.0.clone().acquire_owned().await;
+        blocking(move || {
+            let _permit = permit;
+            let decoded = decode_all(&mut reads, budget);
+            (reads, decoded)
+        })
+        .await
+    }
+
+    /// Reserves memory for the largest possible batch. Returns `false` after the maximum fetch
+    /// wait, or when the broker shuts down.
+    async fn reserve_for_largest_batch(
+        &self,
+        memory: &mut ResponseMemory,
+        reader: &CloseHandle,
+    ) -> bool {
+        let grown = self
+            .memory
+            .responses
+            .grow(memory, DECODED_BYTES_MAX, reader);
+        let mut draining = self.draining();
+        tokio::select! {
+            grown = timeout(self.settings.limits.fetch_wait_max, grown) => grown.is_ok(),
+            _ = draining.wait_for(|draining| *draining) => false,
+        }
+    }
+}
+
+impl PartitionRead {
+    /// Omits this partition's data, so that the next fetch starts at the same offset.
+    fn omit(&mut self) {
+        if let (Some((_, from)), Ok(_)) = (&self.entry, &self.fetched.result) {
+            self.fetched.next_offset = *from;
+            self.fetched.result = Ok(Payload::Records(Vec::new()));
+        }
+    }
+}
+
+/// Decodes the fetched batches in partition order. Returns the decoded size, or `None` if not even
+/// one batch fits.
+fn decode_all(reads: &mut [PartitionRead], mut budget: DecodeBudget) -> Option<usize> {
+    let bytes_max = budget.bytes;
+    for read in reads {
+        let (Some((entry, from)), Ok(Payload::Batches(batches))) =
+            (&read.entry, &read.fetched.result)
+        else {
+            continue;
+        };
+        match decode(batches.clone(), *from, &mut budget) {
+            Ok(decoded) => {
+                read.fetched.result = Ok(Payload::Records(decoded.records));
+                read.fetched.next_offset = decoded.next_offset.unwrap_or(read.fetched.next_offset);
+            }
+            Err(decode_error) if budget.is_too_small(&decode_error.error) => return None,
+            Err(UndecodableBatch { range, error }) => {
+                read.fetched.result = Err(BrokerError::Unreadable {
+                    topic: entry.partition.topic.to_string(),
+                    partition: entry.partition.partition,
+                    range,
+                    source: error,
+                });
+            }
+        }
+    }
+    Some(bytes_max - budget.bytes)
+}
+
+/// The remaining capacity of a response. One record always fits.
+struct DecodeBudget {
+    /// Remaining memory for decompressed data.
+    bytes: usize,
+    /// Remaining response size. A batch that decodes to more is returned over several responses.
+    response_bytes: usize,
+    records: usize,
+    is_empty: bool,
+}
+
+#[derive(Debug)]
+struct DecodedRecords {
+    records: Vec<StoredRecord>,
+    /// The offset to resume at, if records were omitted.
+    next_offset: Option<Offset>,
+}
+
+impl DecodeBudget {
+    fn new(bytes: usize, response_bytes: usize) -> DecodeBudget {
+        DecodeBudget {
+            bytes,
+            response_bytes,
+            records: PLAIN_RECORDS_MAX,
+            is_empty: true,
+        }
+    }
+
+    /// Whether more memory would help with this error.
+    fn is_too_small(&self, error: &RecordError) -> bool {
+        self.is_empty
+            && self.bytes < DECODED_BYTES_MAX
+            && matches!(error, RecordError::DecodedTooLarge { .. })
+    }
+
+    /// Returns the decoded size limit for a batch. An uncompressed batch needs no extra memory: it
+    /// is already held within the read's reservation.
+    fn bytes_for(&self, compression: Compression) -> usize {
+        match compression {
+            Compression::None => DECODED_BYTES_MAX,
+            _ => self.bytes,
+        }
+    }
+
+    /// Reserves space for the record if it fits, and returns whether it did. Each header counts as
+    /// one more record.
+    fn try_reserve(&mut self, record: &Record) -> bool {
+        let size = 1 + record.headers.len();
+        let bytes = wire_bytes(record);
+        let fits = self.is_empty || (size <= self.records && bytes <= self.response_bytes);
+        if fits {
+            self.records = self.records.saturating_sub(size);
+            self.response_bytes = self.response_bytes.saturating_sub(bytes);
+            self.is_empty = false;
+        }
+        fits
+    }
+}
+
+/// A batch that cannot be decoded.
+#[derive(Debug)]
+struct UndecodableBatch {
+    /// Offsets of its records, starting at the first requested one.
+    range: Range<Offset>,
+    error: RecordError,
+}
+
+/// Approximate size of a record in a response.
+fn wire_bytes(record: &Record) -> usize {
+    const FIELDS: usize = 32;
+    let len = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
+    let headers = record.headers.iter();
+    let headers = headers.map(|header| FIELDS + header.name.len() + len(&header.value));
+    FIELDS + len(&record.key) + len(&record.value) + headers.sum::<usize>()
+}
+
+/// Decodes batches starting at `from` until the budget is used up. An undecodable batch is an error
+/// only if no records precede it.
+fn decode(
+    batches: Bytes,
+    from: Offset,
+    budget: &mut DecodeBudget,
+) -> Result<DecodedRecords, UndecodableBatch> {
+    let mut records = Vec::new();
+    let up_to = |records, offset| {
+        let next_offset = Some(offset);
+        Ok(DecodedRecords {
+            records,
+            next_offset,
+        })
+    };
+    for batch in headwater_record::batches(batches) {
+        let batch = batch.map_err(|error| UndecodableBatch {
+            range: from..from,
+            error,
+        })?;
+        let header = batch.header();
+        if header.is_control() {
+            continue;
+        }
+        let batch_start = header.base_offset.max(from);
+        let decode_error = |error| UndecodableBatch {
+            range: batch_start..header.end_offset(),
+            error,
+        };
+        let decoded = match batch.iter_records(budget.bytes_for(header.compression())) {
+            Ok(decoded) => decoded,
+            Err(RecordError::DecodedTooLarge { .. }) if !budget.is_empty => {
+                return up_to(records, batch_start);
+            }
+            Err(_) if !records.is_empty() => return up_to(records, batch_start),
+            Err(error) => return Err(decode_error(error)),
+        };
+        budget.bytes = budget.bytes.saturating_sub(decoded.decoded_bytes());
+        for stored in decoded {
+            let stored = match stored {
+                Ok(stored) if stored.offset < from => continue,
+                Ok(stored) => stored,
+                Err(_) if !records.is_empty() => {
+                    let next = records
+                        .last()
+                        .map_or(batch_start, |last: &StoredRecord| last.offset.plus(1));
+                    return up_to(records, next);
+                }
+                Err(error) => return Err(decode_error(error)),
+            };
+            if !budget.try_reserve(&stored.record) {
+                return up_to(records, stored.offset);
+            }
+            records.push(stored);
+        }
+    }
+    Ok(DecodedRecords {
+        records,
+        next_offset: None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_record::{BatchBuilder, Header, LeaderEpoch};
+
+    use super::*;
+
+    const ZEROS: usize = 100_000;
+
+    fn record(value_bytes: usize, headers: usize) -> Record {
+        let header = Header {
+            name: String::new(),
+            value: None,
+        };
+        Record {
+            value: Some(vec![0; value_bytes].into()),
+            headers: vec![header; headers],
+            timestamp_ms: 1,
+            ..Record::default()
+        }
+    }
+
+    /// Builds consecutive batches starting at offset 0.
+    fn batches(compression: Compression, batches: &[&[Record]]) -> Bytes {
+        let (mut bytes, mut at) = (Vec::new(), Offset::ZERO);
+        for records in batches {
+            let mut builder = BatchBuilder::new(compression);
+            records
+                .iter()
+                .for_each(|record| builder.push(record).unwrap());
+            let batch = builder.build().unwrap().stamped(at, LeaderEpoch(0));
+            bytes.extend_from_slice(batch.bytes());
+            at = batch.header().end_offset();
+        }
+        bytes.into()
+    }
+
+    fn count_and_next_offset(
+        decoded: Result<DecodedRecords, UndecodableBatch>,
+    ) -> (usize, Option<u64>) {
+        let decoded = decoded.unwrap();
+        (decoded.records.len(), decoded.next_offset.map(Offset::get))
+    }
+
+    #[test]
+    fn batches_that_do_not_fit_decoded_are_left_for_the_next_response() {
+        let zeros: &[Record] = &[record(ZEROS, 0)];
+        let bytes = batches(Compression::Zstd, &[zeros; 5]);
+        assert!(bytes.len() < ZEROS / 10);
+        let mut budget = DecodeBudget::new(2 * ZEROS + ZEROS / 2, usize::MAX);
+        assert_eq!(
+            count_and_next_offset(decode(bytes.clone(), Offset::ZERO, &mut budget)),
+            (2, Some(2))
+        );
+        // Another partition's batches do not fit either.
+        assert_eq!(
+            count_and_next_offset(decode(bytes.clone(), Offset::new(3), &mut budget)),
+            (0, Some(3))
+        );
+        let mut budget = DecodeBudget::new(DECODED_BYTES_MAX, usize::MAX);
+        assert_eq!(
+            count_and_next_offset(decode(bytes, Offset::new(3), &mut budget)),
+            (2, None)
+        );
+    }
+
+    #[test]
+    fn more_memory_helps_only_if_the_first_batch_does_not_fit() {
+        let zeros: &[Record] = &[record(ZEROS, 0)];
+        let bytes = batches(Compression::Zstd, &[zeros; 2]);
+        let mut budget = DecodeBudget::new(ZEROS, usize::MAX);
+        let error = decode(bytes.clone(), Offset::ZERO, &mut budget).unwrap_err();
+        let error = error.error;
+        assert!(budget.is_too_small(&error), "{error}");
+        assert!(!DecodeBudget::new(DECODED_BYTES_MAX, usize::MAX).is_too_small(&error));
+        let other = RecordError::TrailingRecords { extra: 1 };
+        assert!(!budget.is_too_small(&other));
+        // Uncompressed batches need no extra memory.
+        let bytes = batches(Compression::None, &[zeros; 2]);
+        assert_eq!(
+            count_and_next_offset(decode(bytes, Offset::ZERO, &mut budget)),
+            (2, None)
+        );
+    }
+
+    #[test]
+    fn the_record_and_header_count_limit_applies_within_a_batch() {
+        let empty = vec![record(0, 0); PLAIN_RECORDS_MAX + 10];
+        let bytes = batches(Compression::Zstd, &[&empty]);
+        let max = PLAIN_RECORDS_MAX as u64;
+        let mut budget = DecodeBudget::new(DECODED_BYTES_MAX, usize::MAX);
+        let first = decode(bytes.clone(), Offset::ZERO, &mut budget);
+        assert_eq!(count_and_next_offset(first), (PLAIN_RECORDS_MAX, Some(max)));
+        let mut budget = DecodeBudget::new(DECODED_BYTES_MAX, usize::MAX);
+        let rest = decode(bytes, Offset::new(max), &mut budget);
+        assert_eq!(count_and_next_offset(rest), (10, None));
+        // A single record is never split.
+        let many = PLAIN_RECORDS_MAX + 1;
+        let two: &[Record] = &[record(1, many), record(1, many)];
+        let bytes = batches(Compression::Zstd, &[two]);
+        let mut budget = DecodeBudget::new(DECODED_BYTES_MAX, usize::MAX);
+        assert_eq!(
+            count_and_next_offset(decode(bytes, Offset::ZERO, &mut budget)),
+            (1, Some(1))
+        );
+    }
+
+    #[test]
+    fn a_batch_that_decodes_to_more_than_a_response_is_returned_in_parts() {
+        let bytes = batches(Compression::Zstd, &[&vec![record(ZEROS, 0); 5]]);
+        let decode_from = |from, response_bytes| {
+            let mut budget = DecodeBudget::new(DECODED_BYTES_MAX, response_bytes);
+            count_and_next_offset(decode(bytes.clone(), Offset::new(from), &mut budget))
+        };
+        assert_eq!(decode_from(0, 2 * ZEROS + ZEROS / 2), (2, Some(2)));
+        assert_eq!(
+            decode_from(2, 1),
+            (1, Some(3)),
+            "one record is always returned"
+        );
+        assert_eq!(decode_from(3, 5 * ZEROS), (2, None));
+    }
+}

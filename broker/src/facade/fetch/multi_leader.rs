@@ -1,0 +1,192 @@
+//! Fetches partitions that are led by different brokers.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use futures::future::{join_all, select_all};
+use headwater_core::ids::BrokerId;
+use tokio::time::Instant;
+
+use super::super::{Broker, Route};
+use super::progress::FetchProgress;
+use super::{FetchEntry, FetchRequest, FetchedPartition, Payload};
+use crate::memory::ResponseMemory;
+use crate::net::CloseHandle;
+use crate::partition::fetch::FetchParams;
+use crate::partition::read::{PartitionRef, Position};
+
+/// The entries of one leader, with their indexes in the response.
+type LeaderEntries = Vec<(usize, FetchEntry)>;
+
+impl Broker {
+    /// Fetches from all leaders. If that yields too little, waits until one leader has enough or
+    /// can add nothing, then fetches again. If one broker leads all partitions, the wait happens
+    /// there.
+    pub(super) async fn fetch_from_leaders(
+        &self,
+        request: FetchRequest,
+        mut memory: ResponseMemory,
+    ) -> (Vec<FetchedPartition>, ResponseMemory) {
+        let deadline = Instant::now() + request.wait.min(self.settings.limits.fetch_wait_max);
+        let mut draining = self.draining();
+        let mut responses: Vec<_> = request.entries.iter().map(|_| None).collect();
+        let mut parts: BTreeMap<BrokerId, LeaderEntries> = BTreeMap::new();
+        for (index, entry) in request.entries.into_iter().enumerate() {
+            match entry {
+                Ok(entry) => {
+                    let leader = match &entry.partition {
+                        Route::Local(_) => self.identity.broker_id,
+                        Route::Remote(remote) => remote.leader,
+                    };
+                    parts.entry(leader).or_default().push((index, entry));
+                }
+                Err(error) => responses[index] = Some(FetchedPartition::failed(error)),
+            }
+        }
+        let bytes_max = request.bytes_max / parts.len();
+        let params = |wait| FetchParams {
+            bytes_min: if wait == Duration::ZERO {
+                0
+            } else {
+                request.bytes_min
+            },
+            bytes_max,
+            wait,
+            records: request.decode_records,
+        };
+        let reader = &request.reader;
+        let mut has_waited = false;
+        loop {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            let is_draining = *draining.borrow_and_update();
+            let leader_waits = parts.len() == 1 && !is_draining;
+            let read_params = params(if leader_waits {
+                remaining
+            } else {
+                Duration::ZERO
+            });
+            let reads = parts
+                .iter()
+                .map(|(leader, part)| self.fetch_from_leader(*leader, part, &read_params, reader));
+            let read = tokio::select! {
+                read = join_all(reads) => read,
+                Ok(()) = draining.changed() => continue,
+            };
+            let all = || read.iter().flatten();
+            let bytes = all().map(FetchedPartition::bytes).sum::<usize>();
+            let failed = all().any(|fetched| fetched.result.is_err());
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            let mut progress = FetchProgress::new(request.bytes_min, request.bytes_max);
+            // Leaders whose result can still grow. The others would respond immediately.
+            let mut growing = Vec::new();
+            for ((leader, part), read) in parts.iter().zip(&read) {
+                let mut leader_progress = FetchProgress::new(request.bytes_min, bytes_max);
+                for ((_, entry), fetched) in part.iter().zip(read) {
+                    progress.add(fetched, entry.bytes_max);
+                    leader_progress.add(fetched, entry.bytes_max);
+                }
+                if !leader_progress.is_complete() {
+                    growing.push(*leader);
+                }
+            }
+            let is_complete = progress.is_complete() || growing.is_empty() || has_waited;
+            if is_complete || remaining.is_zero() || is_draining || leader_waits || failed {
+                for (part, read) in parts.values().zip(read) {
+                    for ((index, _), fetched) in part.iter().zip(read) {
+                        responses[*index] = Some(fetched);
+                    }
+                }
+                memory.shrink_to(bytes);
+                return (responses.into_iter().flatten().collect(), memory);
+            }
+            for (part, read) in parts.values_mut().zip(read) {
+                for ((_, entry), fetched) in part.iter_mut().zip(read) {
+                    // Pin a resolved position so that it is not looked up again. Partitions that
+                    // returned data are read again from the same position, with any new records.
+                    if fetched.bytes() == 0 {
+                        entry.position = Position::Offset(fetched.next_offset.to_i64());
+                    }
+                }
+            }
+            let wait_params = params(remaining);
+            let wait =
+                |leader| self.fetch_from_leader(leader, &parts[&leader], &wait_params, reader);
+            let waits = growing.into_iter().map(|leader| wait(leader).boxed());
+            tokio::select! {
+                _ = select_all(waits) => has_waited = true,
+                Ok(()) = draining.changed() => {}
+            }
+        }
+    }
+
+    async fn fetch_from_leader(
+        &self,
+        leader: BrokerId,
+        part: &LeaderEntries,
+        params: &FetchParams,
+        reader: &CloseHandle,
+    ) -> Vec<FetchedPartition> {
+        let entries = part.iter().map(|(_, entry)| entry);
+        if leader != self.identity.broker_id {
+            let entries: Vec<_> = entries.collect();
+            return self.forwarding().fetch(leader, &entries, params).await;
+        }
+        let request = FetchRequest {
+            entries: entries.map(|entry| Ok(entry.clone())).collect(),
+            bytes_min: params.bytes_min,
+            bytes_max: params.bytes_max,
+            wait: params.wait,
+            decode_records: params.records,
+            reader: reader.clone(),
+        };
+        // The caller holds the memory.
+        self.fetch_local(request.into_local(), ResponseMemory::default())
+            .await
+            .0
+    }
+}
+
+impl FetchRequest {
+    /// Converts the request to local partitions. This broker must lead all of them.
+    pub(super) fn into_local(self) -> FetchRequest<PartitionRef> {
+        let to_local = |entry: FetchEntry| FetchEntry {
+            partition: match entry.partition {
+                Route::Local(partition) => partition,
+                Route::Remote(_) => {
+                    unreachable!("the caller checked that all partitions are local")
+                }
+            },
+            position: entry.position,
+            leader_epoch: entry.leader_epoch,
+            bytes_max: entry.bytes_max,
+        };
+        let entries = self.entries.into_iter().map(|entry| entry.map(to_local));
+        FetchRequest {
+            entries: entries.collect(),
+            bytes_min: self.bytes_min,
+            bytes_max: self.bytes_max,
+            wait: self.wait,
+            decode_records: self.decode_records,
+            reader: self.reader,
+        }
+    }
+}
+
+impl FetchedPartition {
+    /// Approximate size in a response.
+    pub(super) fn bytes(&self) -> usize {
+        match &self.result {
+            Ok(Payload::Batches(batches)) => batches.len(),
+            Ok(Payload::Records(records)) => {
+                let len =
+                    |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
+                let records = records.iter().map(|stored| &stored.record);
+                records
+                    .map(|record| 1 + len(&record.key) + len(&record.value))
+                    .sum()
+            }
+            Err(_) => 0,
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! Determines where a member starts reading its assigned partitions.
+
+use headwater_core::group::{Caller, CommittedOffset, GroupKey, Progress, Request, Response};
+use headwater_core::ids::TopicId;
+use headwater_core::reason::Reason;
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use crate::auth::{Action, Principal};
+use crate::error::BrokerError;
+use crate::facade::{Broker, Route};
+use crate::partition::read::{Position, ResolvedPosition};
+
+/// The start positions of a member's newly assigned partitions.
+#[derive(Default)]
+pub struct StartPositions {
+    /// Partitions that this broker reads for the member, with their start offsets.
+    pub read: Vec<(Route, Result<Offset, BrokerError>)>,
+    /// Partitions that the member reads directly from their leaders.
+    pub remote: Vec<RemoteRead>,
+}
+
+/// An assigned partition that another broker leads.
+pub struct RemoteRead {
+    pub key: PartitionKey,
+    pub topic: String,
+    /// The leader's client address; empty if there is no leader or the address is unknown.
+    pub leader_address: String,
+    /// The position to resume at: an offset, or a position that only the leader can resolve.
+    pub position: Position,
+}
+
+impl Broker {
+    /// Returns the group's positions in the partitions assigned to a member. A partition without a
+    /// committed offset starts at `start`, and that offset is committed. Otherwise a member that
+    /// takes over before the first commit would start at another offset and skip the records in
+    /// between. Partitions of deleted topics are omitted.
+    pub async fn start_positions(
+        &self,
+        principal: &Principal,
+        group: &GroupKey,
+        member: &Caller,
+        partitions: Vec<PartitionKey>,
+        start: Position,
+    ) -> Result<StartPositions, BrokerError> {
+        let request = Request::FetchOffsets {
+            partitions: Some(partitions),
+        };
+        let mut positions = StartPositions::default();
+        let Response::Offsets(progress) = self.group_request(principal, group, request).await?
+        else {
+            return Ok(positions);
+        };
+        let mut initial_offsets = Vec::new();
+        for (key, progress) in progress {
+            let progress = progress.without_sentinel();
+            let resume_at = match &progress {
+                Progress::Committed(committed) => Position::Offset(committed.offset.to_i64()),
+                Progress::NewPartition => Position::Earliest,
+                Progress::NoOffset => start,
+            };
+            let Some(partition) = self.route_by_key(principal, key) else {
+                positions.remote.extend(self.remote_read(key, resume_at));
+                continue;
+            };
+            let position = match progress {
+                Progress::NoOffset => start,
+                Progress::Committed(_) | Progress::NewPartition => Position::Earliest,
+            };
+            let resolved = self.resolve_at(&partition, position).await;
+            if matches!(&resolved, Err(error) if self.is_failover(error)) {
+                // A failed partition would be announced at offset 0.
+                positions.remote.extend(self.remote_read(key, resume_at));
+                continue;
+            }
+            let offset = match progress {
+                Progress::Committed(committed) => {
+                    resolved.map(|ResolvedPosition { bounds, .. }| {
+                        // Deleted by retention, or not yet restored.
+                        let readable = bounds.log_start..=bounds.high_watermark;
+                        committed.offset.clamp(*readable.start(), *readable.end())
+                    })
+                }
+                Progress::NewPartition => resolved.map(|resolved| resolved.offset),
+                Progress::NoOffset => {
+                    let offset = resolved.map(|resolved| resolved.offset);
+                    if let Ok(offset) = &offset {
+                        initial_offsets.push((key, *offset));
+                    }
+                    offset
+                }
+            };
+            positions.read.push((partition, offset));
+        }
+        if !initial_offsets.is_empty() {
+            let commit = |(key, offset)| (key, CommittedOffset::at(offset));
+            let commit = Request::Commit {
+                caller: Some(member.clone()),
+                offsets: initial_offsets.into_iter().map(commit).collect(),
+            };
+            // The commit is rejected for a partition that has since been revoked; the next
+            // assignment is then already pending.
+            self.group_request(principal, group, commit).await?;
+        }
+        Ok(positions)
+    }
+
+    /// Whether another broker may serve the partition after this error.
+    pub(crate) fn is_failover(&self, error: &BrokerError) -> bool {
+        matches!(error.reason(), Reason::NotLeader | Reason::PartitionOffline)
+            && self.image().brokers().count() > 1
+    }
+
+    /// Describes an existing partition that the member must read from another broker. Returns
+    /// `None` in a single-broker cluster, where no other broker can lead it.
+    fn remote_read(&self, key: PartitionKey, position: Position) -> Option<RemoteRead> {
+        let image = self.image();
+        let topic = image.topic_by_id(TopicId(key.topic))?;
+        let leader = topic.partitions.get(key.index as usize)?.leader;
+        if image.brokers().count() < 2 {
+            return None;
+        }
+        Some(RemoteRead {
+            key,
+            topic: topic.name.to_string(),
+            leader_address: leader.map_or_else(String::new, |leader| self.client_address(leader)),
+            position,
+        })
+    }
+
+    /// Returns the route to a partition, if the principal may read it.
+    pub fn route_by_key(&self, principal: &Principal, key: PartitionKey) -> Option<Route> {
+        let image = self.image();
+        let topic = image.topic_by_id(TopicId(key.topic))?;
+        let index = i32::try_from(key.index).ok()?;
+        let partition =
+            self.authorized_route(principal, Action::Consume, topic.name.as_str(), index);
+        partition.ok().filter(|partition| partition.key() == key)
+    }
+}

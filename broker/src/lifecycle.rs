@@ -1,0 +1,52 @@
+//! The broker's progress from a data directory to a cluster member. Startup publishes it, and the
+//! internal listener reports it.
+
+use headwater_core::ids::{BrokerId, ClusterId, StorageId};
+use tokio::sync::{mpsc, watch};
+
+/// The phases of a broker's lifecycle.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Phase {
+    /// It belongs to no cluster, and waits for a request to form or join one.
+    Unformed,
+    /// It is opening its data directory.
+    #[default]
+    Opening,
+    /// It serves clients.
+    Serving,
+    /// It is shutting down.
+    Draining,
+}
+
+/// A broker's lifecycle phase and identity.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct BrokerStatus {
+    pub(crate) phase: Phase,
+    /// The cluster that its data directory belongs to.
+    pub(crate) cluster: Option<ClusterId>,
+    /// Its id in that cluster, once it has registered.
+    pub(crate) broker: Option<BrokerId>,
+}
+
+/// The state that the internal listener needs from a broker that may not be in a cluster yet.
+#[derive(Clone, Debug)]
+pub(crate) struct LifecycleHandle {
+    /// UUID of the data directory.
+    pub(crate) storage: StorageId,
+    /// Whether the directory contained only that UUID when it was opened.
+    pub(crate) disk_empty: bool,
+    /// Watched by callers that wait for a phase.
+    pub(crate) status: watch::Receiver<BrokerStatus>,
+    /// Accepts the request to form or join a cluster; the first one wins. The receiver is dropped
+    /// once the broker belongs to a cluster.
+    pub(crate) admissions: mpsc::Sender<Admission>,
+}
+
+/// The way in which an unformed broker enters a cluster.
+#[derive(Clone, Debug)]
+pub(crate) enum Admission {
+    /// It forms this cluster.
+    Form(ClusterId),
+    /// It joins the brokers at these internal addresses.
+    Join(Vec<String>),
+}

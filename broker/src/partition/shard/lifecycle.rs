@@ -1,0 +1,144 @@
+//! Opens and closes a shard's partitions, and changes their roles.
+
+use std::time::Instant;
+
+use headwater_core::replica::{Input, Replica};
+use headwater_core::role::Role;
+use headwater_log::{Log, LogEnv, LogError, PartitionKey, RecoveryReport};
+
+use super::super::message::OpenRequest;
+use super::{Shard, Slot};
+
+impl Shard {
+    pub(super) fn open(&mut self, open: OpenRequest) {
+        let started = Instant::now();
+        let opened = self.open_log(&open);
+        let OpenRequest {
+            publisher,
+            config,
+            role,
+            tiered,
+            done,
+            ..
+        } = open;
+        let key = publisher.key;
+        let opened = match opened {
+            Ok((log, report)) => {
+                self.env
+                    .metrics
+                    .observe_recovery(&report, started.elapsed());
+                let slot = Slot {
+                    replica: Replica::new(log, config),
+                    role: role.clone(),
+                    last_fetches: Vec::new(),
+                    publisher,
+                    inbox: Vec::new(),
+                    sync_wanted: false,
+                };
+                self.slots.insert(key, slot);
+                if let Some(tiered) = tiered {
+                    self.push(key, tiered.into());
+                }
+                self.push(key, role.into());
+                if self.env.storage.has_failed() {
+                    self.push(key, Input::Abandon);
+                }
+                self.step_replicas();
+                self.publish(key);
+                Ok(report)
+            }
+            Err(error) => {
+                publisher.publish(None);
+                Err(error)
+            }
+        };
+        drop(done.send(opened));
+    }
+
+    /// Makes a replica leader or follower. The change is published immediately, because followers
+    /// wait for a new leader.
+    pub(super) fn change_role(&mut self, key: PartitionKey, role: Role) {
+        let Some(slot) = self.slots.get_mut(&key) else {
+            return;
+        };
+        if slot.role == role {
+            return;
+        }
+        let before = std::mem::replace(&mut slot.role, role.clone());
+        if let Some(leader) = before.leader() {
+            self.env.fetches.forget(leader, key);
+        }
+        let last_fetches = slot.last_fetches.clone();
+        self.push(key, role.into());
+        for (by, fetch) in last_fetches {
+            self.push(
+                key,
+                Input::Fetched {
+                    follower: by,
+                    fetch,
+                },
+            );
+        }
+        self.step_replicas();
+        self.publish(key);
+    }
+
+    fn open_log(&self, open: &OpenRequest) -> Result<(Log, RecoveryReport), LogError> {
+        let (env, now) = (&self.env, self.env.clock.now());
+        let (key, config) = (open.publisher.key, &open.config.log);
+        let (mut log, report) = env
+            .storage
+            .with_reserve(|| Log::open(&env.log, key, config.clone(), now, open.clean))?;
+        if let Some(tiered) = open.tiered.filter(|_| report.start_lost) {
+            // The damaged file lost the log start, but the tier still has older records.
+            log.restore_start(tiered.start)?.run()?;
+        }
+        Ok((log, report))
+    }
+
+    pub(super) fn close(&mut self, key: PartitionKey) {
+        if let Some(slot) = self.slots.get_mut(&key) {
+            slot.inbox.push(Input::Abandon);
+            self.touched.push(key);
+            self.step_replicas();
+            let slot = self
+                .slots
+                .remove(&key)
+                .expect("the slot was just looked up");
+            if let Some(leader) = slot.role.leader() {
+                self.env.fetches.forget(leader, key);
+            }
+            slot.publisher.publish(None);
+            self.round.retain(|other| *other != key);
+        }
+    }
+
+    /// Notifies the callers waiting for closed partitions, unless a running round may still sync
+    /// their files by name. Later rounds never include them.
+    pub(super) fn notify_closed(&mut self) {
+        if !self.round_running {
+            for done in self.closing.drain(..) {
+                let _ = done.send(());
+            }
+        }
+    }
+
+    pub(super) fn close_journal(&self) -> Result<(), LogError> {
+        let LogEnv { journal, marks, .. } = &self.env.log;
+        if !self.env.storage.has_failed() {
+            journal.close(self.index, marks)?;
+        }
+        marks.sync(self.index)
+    }
+
+    pub(super) fn close_all(&mut self) -> Result<(), LogError> {
+        let mut result = Ok(());
+        for (_, slot) in self.slots.drain() {
+            slot.publisher.publish(None);
+            if !self.env.storage.has_failed() {
+                result = result.and(slot.replica.close());
+            }
+        }
+        result
+    }
+}

@@ -1,0 +1,263 @@
+//! Classifies the responses that indicate a problem with the store itself. opendal recognizes
+//! missing objects, conflicts and throttling, but does not distinguish other errors as transient or
+//! permanent.
+
+use headwater_tier::store::{StoreErrorKind, StoreFault};
+use http::{HeaderMap, Response, StatusCode, header};
+use opendal::{ErrorKind, HttpBody};
+use serde::Deserialize;
+
+/// Passes a response about an object through unchanged. Converts one about the store into an error
+/// with a [`StoreFault`].
+pub(super) async fn classify(response: Response<HttpBody>) -> opendal::Result<Response<HttpBody>> {
+    let status = response.status();
+    // Proxies in front of a store return HTML error pages while it is down, so exclude 5xx.
+    if is_html(response.headers()) && !status.is_server_error() {
+        let detail = format!(
+            "received a web page ({status}) instead of an object store response: a login page, \
+             a proxy, or another port of the server"
+        );
+        return Err(error(StoreErrorKind::NoStore, detail));
+    }
+    if status.is_success() {
+        return Ok(response);
+    }
+    let (parts, mut body) = response.into_parts();
+    let body = body.to_buffer().await?;
+    let ErrorBody { code, message } = ErrorBody::read(&parts.headers, &body.to_bytes());
+    let Some(kind) = kind(status, &code) else {
+        let body = futures::stream::iter([Ok(body)]);
+        return Ok(Response::from_parts(parts, HttpBody::new(body, None)));
+    };
+    let parts_of_detail = [code.as_str(), &message].into_iter();
+    let parts_of_detail: Vec<&str> = parts_of_detail
+        .filter(|parts_of_detail| !parts_of_detail.is_empty())
+        .collect();
+    let detail = match parts_of_detail.is_empty() {
+        true => status.to_string(),
+        false => parts_of_detail.join(": "),
+    };
+    Err(error(kind, detail))
+}
+
+/// Builds an error that is retried if its kind is transient.
+pub(super) fn error(kind: StoreErrorKind, detail: String) -> opendal::Error {
+    let is_transient = matches!(
+        kind,
+        StoreErrorKind::Unavailable | StoreErrorKind::Throttled
+    );
+    opendal::Error::new(ErrorKind::Unexpected, "")
+        .with_temporary(is_transient)
+        .set_source(StoreFault {
+            kind,
+            message: detail,
+        })
+}
+
+/// Maps a store's error code to an error kind. Returns `None` if the response does not indicate a
+/// problem with the store.
+///
+/// The codes: <https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html>,
+/// <https://learn.microsoft.com/rest/api/storageservices/blob-service-error-codes>,
+/// <https://cloud.google.com/storage/docs/json_api/v1/status-codes>.
+fn kind(status: StatusCode, code: &str) -> Option<StoreErrorKind> {
+    let kind = match code {
+        "NoSuchBucket"
+        | "InvalidBucketName"
+        | "AuthorizationHeaderMalformed"
+        | "IllegalLocationConstraintException" => StoreErrorKind::NoStore,
+        "ContainerNotFound"
+        | "ContainerBeingDeleted"
+        | "ContainerDisabled"
+        | "InvalidResourceName" => StoreErrorKind::NoStore,
+        "QuotaExceeded" | "XMinioStorageFull" => StoreErrorKind::Full,
+        "rateLimitExceeded" | "userRateLimitExceeded" => StoreErrorKind::Throttled,
+        // The request was interrupted or corrupted in transit.
+        "RequestTimeout"
+        | "IncompleteBody"
+        | "BadDigest"
+        | "XAmzContentSHA256Mismatch"
+        | "Md5Mismatch" => StoreErrorKind::Unavailable,
+        "ExpiredToken" | "InvalidToken" | "TokenRefreshRequired" | "InvalidAuthenticationInfo" => {
+            StoreErrorKind::Denied
+        }
+        // A lifecycle rule has archived the object.
+        "InvalidObjectState" | "BlobArchived" | "BlobBeingRehydrated" => StoreErrorKind::Other,
+        // The store requires virtual-hosted-style addressing.
+        "SecondLevelDomainForbidden" => StoreErrorKind::Unsupported,
+        "InvalidArgument" | "InvalidRequest" | "UnsupportedHeader" | "FeatureVersionMismatch" => {
+            StoreErrorKind::Unsupported
+        }
+        _ => match status.as_u16() {
+            // opendal handles these: not modified, resume incomplete, not found, conflict, invalid
+            // range, too many requests.
+            304 | 308 | 404 | 409 | 412 | 416 | 429 => return None,
+            401 | 403 => StoreErrorKind::Denied,
+            405 | 501 => StoreErrorKind::Unsupported,
+            507 => StoreErrorKind::Full,
+            // A redirect to another region or server.
+            300..=399 => StoreErrorKind::NoStore,
+            400..=499 => StoreErrorKind::Other,
+            _ => return None,
+        },
+    };
+    Some(kind)
+}
+
+fn is_html(headers: &HeaderMap) -> bool {
+    let kind = headers.get(header::CONTENT_TYPE);
+    kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/html"))
+}
+
+/// The code and message of a store's error response.
+#[derive(Debug, Default, Deserialize, PartialEq)]
+#[serde(default, rename_all = "PascalCase")]
+struct ErrorBody {
+    code: String,
+    message: String,
+}
+
+/// Google's JSON form of an error response.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct GoogleResponse {
+    error: GoogleError,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct GoogleError {
+    message: String,
+    errors: Vec<GoogleReason>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct GoogleReason {
+    reason: String,
+}
+
+impl ErrorBody {
+    fn read(headers: &HeaderMap, body: &[u8]) -> ErrorBody {
+        let mut error_body = match serde_json::from_slice(body) {
+            Ok(GoogleResponse { error }) => ErrorBody {
+                code: error.errors.into_iter().next().unwrap_or_default().reason,
+                message: error.message,
+            },
+            Err(_) => quick_xml::de::from_reader(body).unwrap_or_default(),
+        };
+        // Azure also sends the code in a header, for responses without a body.
+        let code = headers.get("x-ms-error-code");
+        if let Some(code) = code.and_then(|code| code.to_str().ok()) {
+            code.clone_into(&mut error_body.code);
+        }
+        // Azure appends the request id and the time as further lines.
+        let first = error_body.message.lines().next().unwrap_or_default();
+        error_body.message = first.to_owned();
+        error_body
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_tier::store::StoreErrorKind as Kind;
+    use http::HeaderValue;
+    use opendal::Buffer;
+
+    use super::*;
+
+    fn response(status: u16, kind: &str, body: &str) -> Response<HttpBody> {
+        let body = futures::stream::iter([Ok(Buffer::from(body.to_owned()))]);
+        let response = Response::builder()
+            .status(status)
+            .header(header::CONTENT_TYPE, kind);
+        response.body(HttpBody::new(body, None)).unwrap()
+    }
+
+    async fn classified_error(response: Response<HttpBody>) -> Option<(StoreFault, bool)> {
+        let error = classify(response).await.err()?;
+        let source = std::error::Error::source(&error).unwrap();
+        let fault = source.downcast_ref::<StoreFault>().unwrap();
+        Some((fault.clone(), error.is_temporary()))
+    }
+
+    #[tokio::test]
+    async fn errors_are_classified_by_code_and_not_by_status_alone() {
+        let cases = [
+            (404, "NoSuchBucket", Some(Kind::NoStore)),
+            (404, "NoSuchKey", None),
+            (400, "AuthorizationHeaderMalformed", Some(Kind::NoStore)),
+            (301, "PermanentRedirect", Some(Kind::NoStore)),
+            (400, "ExpiredToken", Some(Kind::Denied)),
+            (403, "SignatureDoesNotMatch", Some(Kind::Denied)),
+            (403, "QuotaExceeded", Some(Kind::Full)),
+            (403, "InvalidObjectState", Some(Kind::Other)),
+            (501, "NotImplemented", Some(Kind::Unsupported)),
+            (400, "InvalidArgument", Some(Kind::Unsupported)),
+            (400, "BadDigest", Some(Kind::Unavailable)),
+            (400, "EntityTooSmall", Some(Kind::Other)),
+            (409, "ConditionalRequestConflict", None),
+            (412, "PreconditionFailed", None),
+            (503, "SlowDown", None),
+            (500, "InternalError", None),
+        ];
+        for (status, code, kind) in cases {
+            let body = format!("<Error><Code>{code}</Code><Message>why</Message></Error>");
+            let found = classified_error(response(status, "application/xml", &body)).await;
+            let is_transient = kind == Some(Kind::Unavailable);
+            let message = format!("{code}: why");
+            let expected = kind.map(|kind| (StoreFault { kind, message }, is_transient));
+            assert_eq!(found, expected, "{code}");
+        }
+    }
+
+    #[tokio::test]
+    async fn google_json_and_azure_header_codes_are_parsed() {
+        let body =
+            r#"{"error":{"code":403,"message":"slow","errors":[{"reason":"rateLimitExceeded"}]}}"#;
+        let (google, is_transient) = classified_error(response(403, "application/json", body))
+            .await
+            .unwrap();
+        assert_eq!((google.kind, is_transient), (Kind::Throttled, true));
+        assert_eq!(google.message, "rateLimitExceeded: slow");
+
+        let mut absent = response(404, "application/xml", "");
+        let code = HeaderValue::from_static("ContainerNotFound");
+        absent.headers_mut().insert("x-ms-error-code", code);
+        let (azure, _) = classified_error(absent).await.unwrap();
+        assert_eq!(azure.kind, Kind::NoStore);
+        assert_eq!(azure.message, "ContainerNotFound");
+    }
+
+    #[tokio::test]
+    async fn a_web_page_means_no_store_unless_it_is_a_server_error() {
+        let page = "<html><body>Please log in</body></html>";
+        for status in [200, 302, 403, 404] {
+            let (page, is_transient) =
+                classified_error(response(status, "text/html; charset=utf-8", page))
+                    .await
+                    .unwrap();
+            assert_eq!(
+                (page.kind, is_transient),
+                (Kind::NoStore, false),
+                "{status}"
+            );
+            assert!(page.message.contains("received a web page"), "{page:?}");
+        }
+        assert_eq!(
+            classified_error(response(502, "text/html", page)).await,
+            None
+        );
+    }
+
+    #[tokio::test]
+    async fn a_passed_through_response_keeps_its_body() {
+        let body = "<Error><Code>NoSuchKey</Code></Error>";
+        let passed = classify(response(404, "application/xml", body))
+            .await
+            .unwrap();
+        let (parts, mut passed) = passed.into_parts();
+        assert_eq!(parts.status, StatusCode::NOT_FOUND);
+        assert_eq!(passed.to_buffer().await.unwrap().to_bytes(), body);
+    }
+}
