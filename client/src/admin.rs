@@ -52,20 +52,20 @@ use crate::wire::partition_number;
 pub struct Admin {
     brokers: Brokers,
     /// The bootstrap connection, with forwarding to other brokers enabled.
-    any: Transport,
+    transport: Transport,
 }
 
 impl Admin {
     pub(crate) fn new(brokers: Brokers) -> Admin {
         Admin {
-            any: brokers.any().handing_on(),
+            transport: brokers.bootstrap().with_forwarding(),
             brokers,
         }
     }
 
     /// The connection used for all admin requests.
-    pub(crate) fn any(&self) -> &Transport {
-        &self.any
+    pub(crate) fn transport(&self) -> &Transport {
+        &self.transport
     }
 
     /// Creates a topic with the cluster's default replication factor.
@@ -96,18 +96,20 @@ impl Admin {
             topic: Some(topic),
             validate_only,
         };
-        let request = self.any().unary(request);
-        let answer = self.answer(self.any().topic_service().create_topic(request).await)?;
-        present(answer.topic, "CreateTopicResponse.topic")
+        let request = self.transport().unary(request);
+        let response =
+            self.into_response(self.transport().topic_service().create_topic(request).await)?;
+        required(response.topic, "CreateTopicResponse.topic")
     }
 
     /// Returns the topic with the given name.
     pub async fn get_topic(&self, name: &str) -> Result<Topic, Error> {
-        let request = self.any().unary(v1::GetTopicRequest {
+        let request = self.transport().unary(v1::GetTopicRequest {
             name: name.to_owned(),
         });
-        let answer = self.answer(self.any().topic_service().get_topic(request).await)?;
-        present(answer.topic, "GetTopicResponse.topic")
+        let response =
+            self.into_response(self.transport().topic_service().get_topic(request).await)?;
+        required(response.topic, "GetTopicResponse.topic")
     }
 
     /// Lists the topics of one namespace, or of all namespaces if `namespace` is `None`, sorted by
@@ -116,22 +118,23 @@ impl Admin {
         let mut topics = Vec::new();
         let mut page_token = String::new();
         loop {
-            let request = self.any().unary(v1::ListTopicsRequest {
+            let request = self.transport().unary(v1::ListTopicsRequest {
                 namespace: namespace.unwrap_or_default().to_owned(),
                 page_size: 0,
                 page_token: page_token.clone(),
             });
-            let answer = self.answer(self.any().topic_service().list_topics(request).await)?;
-            topics.extend(answer.topics);
-            if answer.next_page_token.is_empty() {
+            let response =
+                self.into_response(self.transport().topic_service().list_topics(request).await)?;
+            topics.extend(response.topics);
+            if response.next_page_token.is_empty() {
                 return Ok(topics);
             }
-            if answer.next_page_token == page_token {
+            if response.next_page_token == page_token {
                 return Err(Error::protocol(
                     "the broker returned the same page of topics twice",
                 ));
             }
-            page_token = answer.next_page_token;
+            page_token = response.next_page_token;
         }
     }
 
@@ -153,13 +156,14 @@ impl Admin {
             .iter()
             .map(|path| (*path).to_owned())
             .collect::<Vec<_>>();
-        let request = self.any().unary(v1::UpdateTopicRequest {
+        let request = self.transport().unary(v1::UpdateTopicRequest {
             topic: Some(topic),
             update_mask: (!paths.is_empty()).then_some(prost_types::FieldMask { paths }),
             validate_only,
         });
-        let answer = self.answer(self.any().topic_service().update_topic(request).await)?;
-        present(answer.topic, "UpdateTopicResponse.topic")
+        let response =
+            self.into_response(self.transport().topic_service().update_topic(request).await)?;
+        required(response.topic, "UpdateTopicResponse.topic")
     }
 
     /// Permanently deletes a topic and its records.
@@ -167,11 +171,11 @@ impl Admin {
     /// If `topic_id` is given, the topic is deleted only if it has that id. This protects a topic
     /// that was recreated under the same name.
     pub async fn delete_topic(&self, name: &str, topic_id: Option<&str>) -> Result<(), Error> {
-        let request = self.any().unary(v1::DeleteTopicRequest {
+        let request = self.transport().unary(v1::DeleteTopicRequest {
             name: name.to_owned(),
             topic_id: topic_id.unwrap_or_default().to_owned(),
         });
-        self.answer(self.any().topic_service().delete_topic(request).await)?;
+        self.into_response(self.transport().topic_service().delete_topic(request).await)?;
         Ok(())
     }
 
@@ -189,76 +193,92 @@ impl Admin {
 
     /// Returns the cluster's identity and limits.
     pub async fn cluster(&self) -> Result<GetClusterResponse, Error> {
-        let request = self.any().unary(v1::GetClusterRequest {});
-        let answer = self.answer(self.any().cluster_service().get_cluster(request).await)?;
-        self.brokers.learn_id(&answer.cluster_id);
-        Ok(answer)
+        let request = self.transport().unary(v1::GetClusterRequest {});
+        let response = self.into_response(
+            self.transport()
+                .cluster_service()
+                .get_cluster(request)
+                .await,
+        )?;
+        self.brokers.set_cluster_id(&response.cluster_id);
+        Ok(response)
     }
 
     /// Lists the brokers, sorted by id.
     pub async fn brokers(&self) -> Result<Vec<Broker>, Error> {
-        let request = self.any().unary(v1::ListBrokersRequest {});
-        let answer = self.answer(self.any().cluster_service().list_brokers(request).await)?;
-        self.brokers.learn(&answer.brokers);
-        Ok(answer.brokers)
+        let request = self.transport().unary(v1::ListBrokersRequest {});
+        let response = self.into_response(
+            self.transport()
+                .cluster_service()
+                .list_brokers(request)
+                .await,
+        )?;
+        self.brokers.update(&response.brokers);
+        Ok(response.brokers)
     }
 
     /// Returns the leaders and replicas of the given topics, or of all topics if `topics` is empty.
     pub async fn metadata(&self, topics: &[&str]) -> Result<Metadata, Error> {
-        let (mut metadata, quorum_lost) = self.metadata_of_any(topics).await?;
+        let (mut metadata, quorum_lost) = self.hedged_metadata(topics).await?;
         if quorum_lost && self.leave_isolated_broker().await {
-            (metadata, _) = self.metadata_of_any(topics).await?;
+            (metadata, _) = self.hedged_metadata(topics).await?;
         }
-        self.brokers.learn(&metadata.brokers);
+        self.brokers.update(&metadata.brokers);
         Ok(metadata)
     }
 
     /// Queries the bootstrap connection, and hedges with other brokers if it is slow or broken.
-    async fn metadata_of_any(&self, topics: &[&str]) -> Result<(Metadata, bool), Error> {
+    async fn hedged_metadata(&self, topics: &[&str]) -> Result<(Metadata, bool), Error> {
         let others = self.brokers.others();
-        let elsewhere = async {
-            sleep(limits::BROKER_SILENCE).await;
-            self.metadata_of_others(&others, topics).await
+        let fallback = async {
+            sleep(limits::METADATA_HEDGE_DELAY).await;
+            self.metadata_from_others(&others, topics).await
         };
-        let answer = tokio::select! {
-            answer = metadata_by(self.any(), topics) => answer,
-            metadata = elsewhere, if !others.is_empty() => return Ok(metadata),
+        let response = tokio::select! {
+            response = fetch_metadata(self.transport(), topics) => response,
+            metadata = fallback, if !others.is_empty() => return Ok(metadata),
         };
-        match answer {
+        match response {
             Err(error) if error.is_transient() && !others.is_empty() => {
-                let elsewhere = self.metadata_of_others(&others, topics);
-                timeout(limits::LEADER_SILENCE, elsewhere)
+                let fallback = self.metadata_from_others(&others, topics);
+                timeout(limits::LEADER_SUSPECT_AFTER, fallback)
                     .await
                     .or(Err(error))
             }
-            answer => answer.inspect(|(metadata, _)| self.brokers.learn_id(&metadata.cluster_id)),
+            response => {
+                response.inspect(|(metadata, _)| self.brokers.set_cluster_id(&metadata.cluster_id))
+            }
         }
     }
 
     /// Queries these brokers with staggered starts until one responds. Responses from another
     /// cluster are ignored: behind a forwarded port, an advertised address may lead to one.
-    async fn metadata_of_others(&self, others: &[Transport], topics: &[&str]) -> (Metadata, bool) {
-        let mut questions = Vec::new();
-        for (turn, transport) in (0..).zip(others) {
-            questions.push(Box::pin(async move {
-                sleep(limits::LEADER_PAUSE * turn).await;
+    async fn metadata_from_others(
+        &self,
+        others: &[Transport],
+        topics: &[&str],
+    ) -> (Metadata, bool) {
+        let mut requests = Vec::new();
+        for (index, transport) in (0..).zip(others) {
+            requests.push(Box::pin(async move {
+                sleep(limits::LEADER_LOOKUP_INTERVAL * index).await;
                 loop {
-                    match metadata_by(transport, topics).await {
+                    match fetch_metadata(transport, topics).await {
                         Ok((metadata, quorum_lost))
                             if self.brokers.has_id(&metadata.cluster_id) =>
                         {
                             // Give a broker that is in the quorum time to respond first.
                             if quorum_lost {
-                                sleep(limits::BROKER_SILENCE).await;
+                                sleep(limits::METADATA_HEDGE_DELAY).await;
                             }
                             return (metadata, quorum_lost);
                         }
-                        _ => sleep(limits::BROKER_SILENCE).await,
+                        _ => sleep(limits::METADATA_HEDGE_DELAY).await,
                     }
                 }
             }));
         }
-        select_all(questions).await.0
+        select_all(requests).await.0
     }
 
     /// Returns a stream of [`metadata`](Admin::metadata) that yields again after every change. Drop
@@ -269,30 +289,30 @@ impl Admin {
     ) -> Result<impl Stream<Item = Result<Metadata, Error>> + Send + use<>, Error> {
         let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
         let request = v1::WatchMetadataRequest { topics };
-        let mut service = self.any().cluster_service();
+        let mut service = self.transport().cluster_service();
         let stream = self
-            .any()
+            .transport()
             .opening(service.watch_metadata(request))
             .await?
             .into_inner();
-        let transport = self.any().clone();
-        Ok(stream.map(move |answer| {
-            let answer = answer.map_err(|status| transport.error(status))?;
-            present(answer.metadata, "WatchMetadataResponse.metadata")
+        let transport = self.transport().clone();
+        Ok(stream.map(move |response| {
+            let response = response.map_err(|status| transport.error(status))?;
+            required(response.metadata, "WatchMetadataResponse.metadata")
         }))
     }
 
     /// Returns the health findings of the connected broker only.
     pub async fn broker_health(&self) -> Result<GetHealthResponse, Error> {
-        let direct = self.any().direct();
+        let direct = self.transport().direct();
         let request = direct.unary(v1::GetHealthRequest {});
-        self.answer(direct.cluster_service().get_health(request).await)
+        self.into_response(direct.cluster_service().get_health(request).await)
     }
 
     /// Returns the health findings of all brokers, and lists the brokers that did not respond.
     pub async fn health(&self) -> Result<GetHealthResponse, Error> {
-        let request = self.any().unary(v1::GetHealthRequest {});
-        self.answer(self.any().cluster_service().get_health(request).await)
+        let request = self.transport().unary(v1::GetHealthRequest {});
+        self.into_response(self.transport().cluster_service().get_health(request).await)
     }
 
     /// Returns the state of tiered storage and the upload progress of the given topics, or of all
@@ -301,8 +321,13 @@ impl Admin {
     /// [`GetTierStatusResponse::tier`] is `None` if the cluster has no tier.
     pub async fn tier_status(&self, topics: &[&str]) -> Result<GetTierStatusResponse, Error> {
         let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
-        let request = self.any().unary(v1::GetTierStatusRequest { topics });
-        self.answer(self.any().tier_service().get_tier_status(request).await)
+        let request = self.transport().unary(v1::GetTierStatusRequest { topics });
+        self.into_response(
+            self.transport()
+                .tier_service()
+                .get_tier_status(request)
+                .await,
+        )
     }
 
     /// Verifies that the tier holds the expected objects for the given topics, or for all topics if
@@ -317,38 +342,38 @@ impl Admin {
     ) -> Result<impl Stream<Item = Result<TierEvent, Error>> + Send + use<>, Error> {
         let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
         let request = v1::VerifyTierRequest { topics, checksums };
-        let mut service = self.any().tier_service();
+        let mut service = self.transport().tier_service();
         let stream = self
-            .any()
+            .transport()
             .opening(service.verify_tier(request))
             .await?
             .into_inner();
-        let transport = self.any().clone();
-        Ok(stream.map(move |answer| {
-            let answer = answer.map_err(|status| transport.error(status))?;
-            present(answer.event, "VerifyTierResponse.event")
+        let transport = self.transport().clone();
+        Ok(stream.map(move |response| {
+            let response = response.map_err(|status| transport.error(status))?;
+            required(response.event, "VerifyTierResponse.event")
         }))
     }
 
-    pub(crate) fn answer<T>(&self, result: Result<Response<T>, Status>) -> Result<T, Error> {
+    pub(crate) fn into_response<T>(&self, result: Result<Response<T>, Status>) -> Result<T, Error> {
         result
             .map(Response::into_inner)
-            .map_err(|status| self.any().error(status))
+            .map_err(|status| self.transport().error(status))
     }
 }
 
 /// Fetches the metadata. The flag tells whether the responding broker has lost the quorum.
-async fn metadata_by(transport: &Transport, topics: &[&str]) -> Result<(Metadata, bool), Error> {
+async fn fetch_metadata(transport: &Transport, topics: &[&str]) -> Result<(Metadata, bool), Error> {
     let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
     let request = transport.unary(v1::GetMetadataRequest { topics });
-    let answer = transport.cluster_service().get_metadata(request).await;
-    let answer = answer.map_err(|status| transport.error(status))?;
-    let answer = answer.into_inner();
-    let metadata = present(answer.metadata, "GetMetadataResponse.metadata")?;
-    Ok((metadata, answer.quorum_lost))
+    let response = transport.cluster_service().get_metadata(request).await;
+    let response = response.map_err(|status| transport.error(status))?;
+    let response = response.into_inner();
+    let metadata = required(response.metadata, "GetMetadataResponse.metadata")?;
+    Ok((metadata, response.quorum_lost))
 }
 
 /// Unwraps a message field that the protocol requires.
-fn present<T>(message: Option<T>, field: &str) -> Result<T, Error> {
+fn required<T>(message: Option<T>, field: &str) -> Result<T, Error> {
     message.ok_or_else(|| Error::protocol(format!("{field} is absent")))
 }

@@ -28,14 +28,14 @@ impl Backoff {
 
     /// Records a failure and returns the delay before the next attempt. It is jittered between 50%
     /// and 100%, so that clients do not all retry at once.
-    pub(crate) fn next_pause(&mut self) -> Duration {
+    pub(crate) fn next_delay(&mut self) -> Duration {
         // Any delay above a microsecond, multiplied by 2^20, exceeds every realistic maximum.
-        let pause = self
+        let delay = self
             .initial
             .saturating_mul(1 << self.failures.min(20))
             .min(self.max);
         self.failures = self.failures.saturating_add(1);
-        pause.mul_f64(rand::random_range(0.5..=1.0))
+        delay.mul_f64(rand::random_range(0.5..=1.0))
     }
 }
 
@@ -44,11 +44,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pauses_double_up_to_the_bound_and_start_again_after_a_success() {
+    fn delay_doubles_up_to_the_maximum_and_resets_after_a_success() {
         let (initial, max) = (Duration::from_millis(10), Duration::from_millis(50));
         let mut backoff = Backoff::new(&ClientConfig::new("x").backoff(initial, max));
         let mut check = |pause_ms: u64| {
-            let (got, pause) = (backoff.next_pause(), Duration::from_millis(pause_ms));
+            let (got, pause) = (backoff.next_delay(), Duration::from_millis(pause_ms));
             assert!(
                 got <= pause && got >= pause / 2,
                 "{got:?} is not within half of {pause:?}"
@@ -58,6 +58,6 @@ mod tests {
             check(pause_ms);
         }
         backoff.reset();
-        assert!(backoff.next_pause() <= initial);
+        assert!(backoff.next_delay() <= initial);
     }
 }

@@ -21,7 +21,7 @@ pub(crate) type Leader = Option<Arc<str>>;
 
 /// A direct connection to a leader.
 #[derive(Debug)]
-struct Dialed {
+struct LeaderConnection {
     transport: Transport,
     /// Becomes true once the expected broker has responded on this connection.
     is_reached: watch::Receiver<bool>,
@@ -39,13 +39,13 @@ struct Inner {
     config: ClientConfig,
     window_bytes: u32,
     /// The bootstrap connection, to whichever broker responds.
-    any: Transport,
+    bootstrap: Transport,
     /// Connections to leaders, by address.
-    dialed: Mutex<HashMap<String, Dialed>>,
-    known: Known,
+    dialed: Mutex<HashMap<String, LeaderConnection>>,
+    known: SharedCluster,
 }
 
-type Known = Arc<watch::Sender<Cluster>>;
+type SharedCluster = Arc<watch::Sender<Cluster>>;
 
 /// The cluster as last described by one of its brokers.
 #[derive(Debug, Default)]
@@ -56,9 +56,10 @@ struct Cluster {
 
 impl Cluster {
     /// Whether `response` comes from the broker that advertises `address`, in this cluster.
-    fn expects(&self, address: &str, answer: &v1::GetClusterResponse) -> bool {
-        let is_meant = |it: &v1::Broker| it.address == address && it.broker_id == answer.broker_id;
-        self.id == answer.cluster_id && self.brokers.iter().any(is_meant)
+    fn expects(&self, address: &str, response: &v1::GetClusterResponse) -> bool {
+        let is_expected =
+            |it: &v1::Broker| it.address == address && it.broker_id == response.broker_id;
+        self.id == response.cluster_id && self.brokers.iter().any(is_expected)
     }
 }
 
@@ -67,31 +68,51 @@ impl Brokers {
     /// Tokio runtime.
     pub(crate) fn lazy(config: &ClientConfig) -> Result<Brokers, Error> {
         let window_bytes = limits::STREAM_WINDOW_BYTES;
-        let any = Transport::lazy(config, window_bytes)?;
-        Ok(Brokers::new(config, window_bytes, any, Known::default()))
+        let bootstrap = Transport::lazy(config, window_bytes)?;
+        Ok(Brokers::new(
+            config,
+            window_bytes,
+            bootstrap,
+            SharedCluster::default(),
+        ))
     }
 
     /// Creates separate connections to the same brokers, whose streams buffer at most
     /// `window_bytes` of unread data.
     pub(crate) fn with_window(&self, window_bytes: u32) -> Result<Brokers, Error> {
         let Inner { config, known, .. } = &*self.inner;
-        let any = Transport::lazy(config, window_bytes)?;
-        Ok(Brokers::new(config, window_bytes, any, Arc::clone(known)))
+        let bootstrap = Transport::lazy(config, window_bytes)?;
+        Ok(Brokers::new(
+            config,
+            window_bytes,
+            bootstrap,
+            Arc::clone(known),
+        ))
     }
 
     /// Establishes the bootstrap connection before returning.
     pub(crate) async fn connect(config: &ClientConfig) -> Result<Brokers, Error> {
         let window_bytes = limits::STREAM_WINDOW_BYTES;
-        let any = Transport::connect(config, window_bytes).await?;
-        Ok(Brokers::new(config, window_bytes, any, Known::default()))
+        let bootstrap = Transport::connect(config, window_bytes).await?;
+        Ok(Brokers::new(
+            config,
+            window_bytes,
+            bootstrap,
+            SharedCluster::default(),
+        ))
     }
 
-    fn new(config: &ClientConfig, window_bytes: u32, any: Transport, known: Known) -> Brokers {
+    fn new(
+        config: &ClientConfig,
+        window_bytes: u32,
+        bootstrap: Transport,
+        known: SharedCluster,
+    ) -> Brokers {
         Brokers {
             inner: Arc::new(Inner {
                 config: config.clone(),
                 window_bytes,
-                any,
+                bootstrap,
                 dialed: Mutex::default(),
                 known,
             }),
@@ -103,39 +124,39 @@ impl Brokers {
     }
 
     /// The bootstrap connection, to whichever broker responds.
-    pub(crate) fn any(&self) -> &Transport {
-        &self.inner.any
+    pub(crate) fn bootstrap(&self) -> &Transport {
+        &self.inner.bootstrap
     }
 
     /// Returns a transport to a leader, reusing the bootstrap connection if it leads there. If the
     /// leader is unreachable at its advertised address, as behind a single forwarded port, the
     /// bootstrap broker forwards the requests.
-    pub(crate) async fn reach(&self, leader: Option<&str>) -> Transport {
-        let any = &self.inner.any;
+    pub(crate) async fn leader_transport(&self, leader: Option<&str>) -> Transport {
+        let bootstrap = &self.inner.bootstrap;
         let Some(address) = leader else {
-            return any.handing_on();
+            return bootstrap.with_forwarding();
         };
-        if any.leads_to(address) {
-            return any.clone();
+        if bootstrap.leads_to(address) {
+            return bootstrap.clone();
         }
         let Some((transport, mut is_reached)) = self.dial(address) else {
-            return any.handing_on();
+            return bootstrap.with_forwarding();
         };
         let reached = is_reached.wait_for(|is_reached| *is_reached);
-        match timeout(limits::LEADER_DIAL, reached).await {
+        match timeout(limits::LEADER_DIAL_TIMEOUT, reached).await {
             Ok(Ok(_)) => transport,
-            _ => any.handing_on(),
+            _ => bootstrap.with_forwarding(),
         }
     }
 
     /// Resolves once a leader that `transport` reaches by forwarding responds at its own address.
     /// Never resolves for a direct connection.
-    pub(crate) fn shortcut(
+    pub(crate) fn direct_route_ready(
         &self,
         transport: &Transport,
         leader: Option<&str>,
     ) -> impl Future<Output = ()> + Send + use<> {
-        let forwarded = leader.filter(|_| transport.hands_on());
+        let forwarded = leader.filter(|_| transport.is_forwarding());
         let dialed = forwarded.and_then(|address| self.dial(address));
         async move {
             if let Some((_, mut is_reached)) = dialed
@@ -148,7 +169,7 @@ impl Brokers {
     }
 
     /// Whether more than one broker is known.
-    pub(crate) fn are_several(&self) -> bool {
+    pub(crate) fn has_multiple(&self) -> bool {
         self.inner.known.borrow().brokers.len() > 1
     }
 
@@ -156,7 +177,7 @@ impl Brokers {
     /// `None` if the address is invalid.
     fn dial(&self, address: &str) -> Option<(Transport, watch::Receiver<bool>)> {
         let mut dialed = self.inner.dialed.lock();
-        if let Some(Dialed {
+        if let Some(LeaderConnection {
             transport,
             is_reached,
             ..
@@ -172,7 +193,7 @@ impl Brokers {
         let (reached, is_reached) = watch::channel(false);
         let known = self.inner.known.subscribe();
         let dialing = dial(transport.clone(), address.to_owned(), known, reached);
-        let new = Dialed {
+        let new = LeaderConnection {
             transport: transport.clone(),
             is_reached: is_reached.clone(),
             _dialing: Task::spawn(dialing),
@@ -181,21 +202,21 @@ impl Brokers {
         Some((transport, is_reached))
     }
 
-    /// Connections to all brokers except the one behind [`any`](Brokers::any).
+    /// Connections to all brokers except the one behind [`any`](Brokers::bootstrap).
     pub(crate) fn others(&self) -> Vec<Transport> {
         let known = self.inner.known.borrow().brokers.clone();
         let others = known
             .iter()
-            .filter(|broker| !self.inner.any.leads_to(&broker.address));
+            .filter(|broker| !self.inner.bootstrap.leads_to(&broker.address));
         let others = others.filter_map(|broker| self.dial(&broker.address));
         others.map(|(transport, _)| transport).collect()
     }
 
-    /// Whether a transport from [`reach`](Brokers::reach) still leads to the leader. After a
+    /// Whether a transport from [`leader_transport`](Brokers::leader_transport) still leads to the leader. After a
     /// reconnect, the bootstrap connection may lead to another broker.
-    pub(crate) fn is_to(&self, transport: &Transport, leader: Option<&str>) -> bool {
-        let is_first = transport.is(&self.inner.any) && !transport.hands_on();
-        leader.is_none_or(|address| !is_first || transport.leads_to(address))
+    pub(crate) fn still_reaches(&self, transport: &Transport, leader: Option<&str>) -> bool {
+        let is_bootstrap = transport.is(&self.inner.bootstrap) && !transport.is_forwarding();
+        leader.is_none_or(|address| !is_bootstrap || transport.leads_to(address))
     }
 
     /// Whether this is the cluster's id.
@@ -204,19 +225,19 @@ impl Brokers {
     }
 
     /// Records the cluster id reported on the bootstrap connection.
-    pub(crate) fn learn_id(&self, id: &str) {
+    pub(crate) fn set_cluster_id(&self, id: &str) {
         self.inner
             .known
             .send_modify(|cluster| id.clone_into(&mut cluster.id));
     }
 
     /// Updates the known brokers and drops connections to those that are gone.
-    pub(crate) fn learn(&self, brokers: &[v1::Broker]) {
+    pub(crate) fn update(&self, brokers: &[v1::Broker]) {
         let addresses = brokers.iter().map(|broker| broker.address.clone());
-        self.inner.any.learn(addresses);
-        let is_there = |address: &String| brokers.iter().any(|broker| broker.address == *address);
+        self.inner.bootstrap.learn(addresses);
+        let is_known = |address: &String| brokers.iter().any(|broker| broker.address == *address);
         let mut dialed = self.inner.dialed.lock();
-        dialed.retain(|address, _| is_there(address));
+        dialed.retain(|address, _| is_known(address));
         let known = brokers.iter().filter(|broker| !broker.address.is_empty());
         self.inner
             .known
@@ -234,15 +255,15 @@ async fn dial(
 ) {
     loop {
         let request = transport.unary(v1::GetClusterRequest {});
-        if let Ok(answer) = transport.cluster_service().get_cluster(request).await
+        if let Ok(response) = transport.cluster_service().get_cluster(request).await
             && known
                 .borrow_and_update()
-                .expects(&address, answer.get_ref())
+                .expects(&address, response.get_ref())
         {
             reached.send_replace(true);
             return;
         }
-        let _ = timeout(limits::LEADER_DIAL_PAUSE, known.changed()).await;
+        let _ = timeout(limits::LEADER_DIAL_INTERVAL, known.changed()).await;
     }
 }
 
@@ -274,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn a_single_broker_is_reached_by_the_first_connection() {
+    fn single_broker_is_reached_through_the_bootstrap_connection() {
         let leader = |leader| v1::PartitionMetadata {
             leader,
             ..v1::PartitionMetadata::default()
@@ -293,12 +314,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn each_broker_has_one_connection_for_as_long_as_it_is_there() {
+    async fn each_known_broker_has_one_connection() {
         let brokers = Brokers::lazy(&ClientConfig::new("a:1")).expect("it is an address");
         drop((brokers.dial("b:1"), brokers.dial("b:1")));
         assert!(brokers.dial("no address").is_none());
         assert_eq!(brokers.inner.dialed.lock().len(), 1);
-        brokers.learn(&[broker(1, "a:1"), broker(3, "c:1")]);
+        brokers.update(&[broker(1, "a:1"), broker(3, "c:1")]);
         assert_eq!(brokers.inner.dialed.lock().len(), 0);
     }
 }

@@ -27,8 +27,8 @@ impl BootTime {
         self.0.saturating_sub(earlier.0)
     }
 
-    pub(crate) fn after(self, pause: Duration) -> BootTime {
-        BootTime(self.0.saturating_add(pause))
+    pub(crate) fn after(self, duration: Duration) -> BootTime {
+        BootTime(self.0.saturating_add(duration))
     }
 }
 

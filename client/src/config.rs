@@ -117,12 +117,12 @@ impl ClientConfig {
     ///
     /// Returns [`Error::InvalidConfig`] if any address is invalid.
     pub fn addresses(&self) -> Result<Vec<String>, Error> {
-        self.endpoint.split(',').map(address).collect()
+        self.endpoint.split(',').map(parse_address).collect()
     }
 }
 
 /// Parses one address into `host:port`.
-fn address(endpoint: &str) -> Result<String, Error> {
+fn parse_address(endpoint: &str) -> Result<String, Error> {
     let endpoint = endpoint.trim();
     let address = match endpoint.split_once("://") {
         None => endpoint,
@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_endpoint_without_a_port_leads_to_that_of_brokers() {
+    fn endpoint_without_a_port_uses_the_default_port() {
         let cases = [
             ("localhost", "localhost:7650"),
             ("http://localhost", "localhost:7650"),
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn an_endpoint_that_leads_nowhere_is_refused_with_the_reason() {
+    fn invalid_endpoint_is_rejected_with_a_reason() {
         let cases = [
             ("", "empty"),
             ("http://", "empty"),
@@ -198,7 +198,7 @@ mod tests {
         }
     }
     #[test]
-    fn several_addresses_stand_between_commas() {
+    fn addresses_are_comma_separated() {
         let config = ClientConfig::new("a, http://b:9000/,::1");
         let addresses = config.addresses().expect("all are addresses");
         assert_eq!(addresses, ["a:7650", "b:9000", "[::1]:7650"]);

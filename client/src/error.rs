@@ -313,7 +313,7 @@ impl Error {
     }
 
     /// The topic and partition that the error refers to, if any.
-    pub(crate) fn place(&self) -> Option<(&str, u32)> {
+    pub(crate) fn topic_partition(&self) -> Option<(&str, u32)> {
         match self {
             Error::DataLoss {
                 topic, partition, ..

@@ -45,27 +45,27 @@ pub(crate) const DELIVERY_TIMEOUT_MAX: Duration = Duration::from_secs(120);
 
 /// Time for which an unreadable partition is excluded while there are others, because each attempt
 /// may block them for a full read timeout.
-pub(crate) const PARTITION_PAUSE: Duration = Duration::from_secs(5);
+pub(crate) const PARTITION_RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// The connection is closed if a keepalive ping is not acknowledged within this time.
 pub(crate) const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Interval between leader lookups while a leader is unreachable. Failover takes seconds.
-pub(crate) const LEADER_PAUSE: Duration = Duration::from_millis(100);
+pub(crate) const LEADER_LOOKUP_INTERVAL: Duration = Duration::from_millis(100);
 
 /// If a leader leaves requests unanswered for this long, the client checks with other brokers
 /// whether it still leads.
-pub(crate) const LEADER_SILENCE: Duration = Duration::from_secs(2);
+pub(crate) const LEADER_SUSPECT_AFTER: Duration = Duration::from_secs(2);
 
 /// If a leader does not respond at its own address within this time, requests are forwarded through
 /// another broker.
-pub(crate) const LEADER_DIAL: Duration = Duration::from_millis(300);
+pub(crate) const LEADER_DIAL_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Interval between attempts to reach a leader at its own address.
-pub(crate) const LEADER_DIAL_PAUSE: Duration = Duration::from_secs(1);
+pub(crate) const LEADER_DIAL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// If a broker does not return metadata within this time, another one is queried too.
-pub(crate) const BROKER_SILENCE: Duration = Duration::from_millis(500);
+pub(crate) const METADATA_HEDGE_DELAY: Duration = Duration::from_millis(500);
 
 /// Maximum topics in one metadata lookup.
 pub(crate) const TOPICS_MAX: usize = 1_000;

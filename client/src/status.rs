@@ -31,7 +31,7 @@ pub(crate) fn error(endpoint: &str, request_timeout: Duration, status: &Status) 
     if in_chain::<ConnectError>(status) {
         return Error::Connect {
             endpoint,
-            cause: innermost(status),
+            cause: root_cause(status),
         };
     }
     if is_timeout(status) {
@@ -43,7 +43,7 @@ pub(crate) fn error(endpoint: &str, request_timeout: Duration, status: &Status) 
     if status.source().is_some() {
         return Error::Connection {
             endpoint,
-            cause: innermost(status),
+            cause: root_cause(status),
         };
     }
     Error::Broker(Box::new(BrokerError {
@@ -101,7 +101,7 @@ fn in_chain<T: StdError + 'static>(error: &(dyn StdError + 'static)) -> bool {
 
 /// The root cause, which is the most informative: "connection refused" rather than "transport
 /// error".
-pub(crate) fn innermost(error: &(dyn StdError + 'static)) -> String {
+pub(crate) fn root_cause(error: &(dyn StdError + 'static)) -> String {
     let first = std::iter::successors(Some(error), |&error| error.source()).last();
     first.map_or_else(String::new, ToString::to_string)
 }
@@ -120,10 +120,10 @@ mod tests {
     }
 
     #[test]
-    fn details_of_the_broker_become_facts() {
+    fn error_details_become_reason_and_metadata() {
         let mut details = ErrorDetails::new();
-        let facts = [("actual_offset".to_owned(), "7".to_owned())];
-        details.set_error_info("OFFSET_MISMATCH", DOMAIN, facts.clone());
+        let metadata = [("actual_offset".to_owned(), "7".to_owned())];
+        details.set_error_info("OFFSET_MISMATCH", DOMAIN, metadata.clone());
         details.set_retry_info(Some(Duration::from_millis(100)));
         let status = Status::with_error_details(Code::Aborted, "the next offset is 7", details);
         let error = broker_error(&status);
@@ -131,14 +131,14 @@ mod tests {
             (error.code, error.reason.as_str()),
             (Code::Aborted, "OFFSET_MISMATCH")
         );
-        assert_eq!(error.metadata, facts.into_iter().collect());
+        assert_eq!(error.metadata, metadata.into_iter().collect());
         assert_eq!(error.to_string(), "the next offset is 7 (OFFSET_MISMATCH)");
         assert!(error.retriable);
         assert_eq!(error.retry_after, Some(Duration::from_millis(100)));
     }
 
     #[test]
-    fn details_of_strangers_are_not_believed() {
+    fn details_of_other_domains_are_ignored() {
         let mut details = ErrorDetails::new();
         details.set_error_info("X", "example.com", [("a".to_owned(), "b".to_owned())]);
         let status = Status::with_error_details(Code::Internal, "no", details);
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn time_that_is_up_is_a_timeout_whoever_noticed_it_first() {
+    fn expired_deadline_is_a_timeout_on_either_side() {
         for status in [
             Status::from_error(Box::new(TimeoutExpired(()))),
             Status::cancelled("Timeout expired"),
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_without_the_call_is_named_as_such() {
+    fn unimplemented_call_suggests_a_wrong_server() {
         let error = broker_error(&Status::unimplemented(""));
         assert!(
             error.message.contains("not a Headwater broker"),

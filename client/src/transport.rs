@@ -23,12 +23,12 @@ use tonic::{Request, Status};
 use tower::BoxError;
 
 use crate::config::ClientConfig;
-use crate::dial::Ways;
+use crate::dial::AddressList;
 use crate::error::Error;
 use crate::limits;
 
 /// A channel that adds the client's identity to each call.
-pub(crate) type Identified = InterceptedService<Channel, Identify>;
+pub(crate) type ClientChannel = InterceptedService<Channel, ClientMetadata>;
 
 /// One connection. It is established on first use and again after a failure.
 #[derive(Clone, Debug)]
@@ -36,8 +36,8 @@ pub(crate) struct Transport {
     /// Shared by clones, so that a redirect moves them all.
     channel: Arc<Mutex<Channel>>,
     endpoint: Arc<Endpoint>,
-    identify: Identify,
-    ways: Arc<Ways>,
+    metadata: ClientMetadata,
+    addresses: Arc<AddressList>,
     request_timeout: Duration,
 }
 
@@ -45,10 +45,10 @@ impl Transport {
     /// Creates a lazy connection whose streams buffer at most `window_bytes` of unread data. Must
     /// be called within a Tokio runtime.
     pub(crate) fn lazy(config: &ClientConfig, window_bytes: u32) -> Result<Transport, Error> {
-        let ways = Ways::new(config.addresses()?);
-        let endpoint = endpoint(config, window_bytes, &ways)?;
-        let channel = endpoint.connect_with_connector_lazy(connector(&ways, config));
-        Transport::new(config, endpoint, channel, ways)
+        let addresses = AddressList::new(config.addresses()?);
+        let endpoint = endpoint(config, window_bytes, &addresses)?;
+        let channel = endpoint.connect_with_connector_lazy(connector(&addresses, config));
+        Transport::new(config, endpoint, channel, addresses)
     }
 
     /// Like `lazy`, but connects immediately.
@@ -56,23 +56,23 @@ impl Transport {
         config: &ClientConfig,
         window_bytes: u32,
     ) -> Result<Transport, Error> {
-        let ways = Ways::new(config.addresses()?);
-        let endpoint = endpoint(config, window_bytes, &ways)?;
-        let connecting = endpoint.connect_with_connector(connector(&ways, config));
+        let addresses = AddressList::new(config.addresses()?);
+        let endpoint = endpoint(config, window_bytes, &addresses)?;
+        let connecting = endpoint.connect_with_connector(connector(&addresses, config));
         let channel = connecting.await.map_err(|error| Error::Connect {
-            endpoint: ways.describe(),
-            cause: crate::status::innermost(&error),
+            endpoint: addresses.describe(),
+            cause: crate::status::root_cause(&error),
         })?;
-        Transport::new(config, endpoint, channel, ways)
+        Transport::new(config, endpoint, channel, addresses)
     }
 
     fn new(
         config: &ClientConfig,
         endpoint: Endpoint,
         channel: Channel,
-        ways: Arc<Ways>,
+        addresses: Arc<AddressList>,
     ) -> Result<Transport, Error> {
-        let identify = Identify {
+        let metadata = ClientMetadata {
             client_id: config.client_id.parse().map_err(|_| {
                 Error::invalid_config("the client id may only hold visible ASCII characters")
             })?,
@@ -81,56 +81,56 @@ impl Transport {
         Ok(Transport {
             channel: Arc::new(Mutex::new(channel)),
             endpoint: Arc::new(endpoint),
-            identify,
-            ways,
+            metadata,
+            addresses,
             request_timeout: config.request_timeout,
         })
     }
 
     /// The same connection with forwarding enabled: the broker forwards requests for partitions
     /// that it does not lead.
-    pub(crate) fn handing_on(&self) -> Transport {
+    pub(crate) fn with_forwarding(&self) -> Transport {
         let mut transport = self.clone();
-        transport.identify.is_direct = false;
+        transport.metadata.is_direct = false;
         transport
     }
 
     /// The same connection with forwarding disabled.
     pub(crate) fn direct(&self) -> Transport {
         let mut transport = self.clone();
-        transport.identify.is_direct = true;
+        transport.metadata.is_direct = true;
         transport
     }
 
     /// Whether forwarding is enabled.
-    pub(crate) fn hands_on(&self) -> bool {
-        !self.identify.is_direct
+    pub(crate) fn is_forwarding(&self) -> bool {
+        !self.metadata.is_direct
     }
 
-    fn service(&self) -> Identified {
-        InterceptedService::new(self.channel.lock().clone(), self.identify.clone())
+    fn service(&self) -> ClientChannel {
+        InterceptedService::new(self.channel.lock().clone(), self.metadata.clone())
     }
 
     /// Sends later calls over a new connection, which tries `address` first. Open streams stay on the old one.
     pub(crate) fn redirect(&self, config: &ClientConfig, address: &str) {
-        self.ways.prefer(address);
-        let connector = connector(&self.ways, config);
+        self.addresses.prefer(address);
+        let connector = connector(&self.addresses, config);
         *self.channel.lock() = self.endpoint.connect_with_connector_lazy(connector);
     }
 
     /// Whether it is connected to the broker at this address.
     pub(crate) fn leads_to(&self, address: &str) -> bool {
-        self.ways.leads_to(address)
+        self.addresses.leads_to(address)
     }
 
     /// Whether both are the same connection.
     pub(crate) fn is(&self, other: &Transport) -> bool {
-        Arc::ptr_eq(&self.ways, &other.ways)
+        Arc::ptr_eq(&self.addresses, &other.addresses)
     }
 
     /// Sets the other broker addresses to fall back to.
     pub(crate) fn learn(&self, brokers: impl Iterator<Item = String>) {
-        self.ways.learn(brokers);
+        self.addresses.learn(brokers);
     }
 
     /// A unary request with its deadline.
@@ -142,7 +142,7 @@ impl Transport {
 
     /// Converts the status of a failed call.
     pub(crate) fn error(&self, status: Status) -> Error {
-        crate::status::error(&self.ways.describe(), self.request_timeout, &status)
+        crate::status::error(&self.addresses.describe(), self.request_timeout, &status)
     }
 
     /// Opens a stream that carries batches without copying them.
@@ -172,7 +172,7 @@ impl Transport {
     /// The error for an expired request timeout.
     pub(crate) fn timeout(&self) -> Error {
         Error::Timeout {
-            endpoint: self.ways.describe(),
+            endpoint: self.addresses.describe(),
             after: self.request_timeout,
         }
     }
@@ -181,25 +181,25 @@ impl Transport {
         self.request_timeout
     }
 
-    pub(crate) fn producer_service(&self) -> ProducerServiceClient<Identified> {
+    pub(crate) fn producer_service(&self) -> ProducerServiceClient<ClientChannel> {
         ProducerServiceClient::new(self.service())
             .max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
     }
 
-    pub(crate) fn topic_service(&self) -> TopicServiceClient<Identified> {
+    pub(crate) fn topic_service(&self) -> TopicServiceClient<ClientChannel> {
         TopicServiceClient::new(self.service()).max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
     }
 
-    pub(crate) fn cluster_service(&self) -> ClusterServiceClient<Identified> {
+    pub(crate) fn cluster_service(&self) -> ClusterServiceClient<ClientChannel> {
         ClusterServiceClient::new(self.service())
             .max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
     }
 
-    pub(crate) fn group_service(&self) -> GroupServiceClient<Identified> {
+    pub(crate) fn group_service(&self) -> GroupServiceClient<ClientChannel> {
         GroupServiceClient::new(self.service()).max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
     }
 
-    pub(crate) fn tier_service(&self) -> TierServiceClient<Identified> {
+    pub(crate) fn tier_service(&self) -> TierServiceClient<ClientChannel> {
         TierServiceClient::new(self.service()).max_decoding_message_size(limits::MESSAGE_BYTES_MAX)
     }
 }
@@ -207,47 +207,51 @@ impl Transport {
 fn endpoint(
     config: &ClientConfig,
     stream_window_bytes: u32,
-    ways: &Ways,
+    addresses: &AddressList,
 ) -> Result<Endpoint, Error> {
     let invalid = |error: tonic::transport::Error| {
         Error::invalid_config(format!(
             "the endpoint {} is not host:port: {}",
             config.endpoint,
-            crate::status::innermost(&error)
+            crate::status::root_cause(&error)
         ))
     };
-    Ok(Endpoint::from_shared(format!("http://{}", ways.first()))
-        .map_err(invalid)?
-        .user_agent(concat!("headwater-rust/", env!("CARGO_PKG_VERSION")))
-        .map_err(invalid)?
-        .initial_stream_window_size(stream_window_bytes)
-        .initial_connection_window_size(limits::CONNECTION_WINDOW_BYTES.max(stream_window_bytes))
-        .max_frame_size(limits::FRAME_BYTES_MAX)
-        .http2_keep_alive_interval(config.keepalive_interval)
-        .keep_alive_timeout(limits::KEEPALIVE_TIMEOUT)
-        .keep_alive_while_idle(true))
+    Ok(
+        Endpoint::from_shared(format!("http://{}", addresses.first()))
+            .map_err(invalid)?
+            .user_agent(concat!("headwater-rust/", env!("CARGO_PKG_VERSION")))
+            .map_err(invalid)?
+            .initial_stream_window_size(stream_window_bytes)
+            .initial_connection_window_size(
+                limits::CONNECTION_WINDOW_BYTES.max(stream_window_bytes),
+            )
+            .max_frame_size(limits::FRAME_BYTES_MAX)
+            .http2_keep_alive_interval(config.keepalive_interval)
+            .keep_alive_timeout(limits::KEEPALIVE_TIMEOUT)
+            .keep_alive_while_idle(true),
+    )
 }
 
 /// A connector that dials the first responsive broker.
 fn connector(
-    ways: &Arc<Ways>,
+    addresses: &Arc<AddressList>,
     config: &ClientConfig,
 ) -> impl tower::Service<Uri, Response = TokioIo<TcpStream>, Error = BoxError, Future: Send>
 + Send
 + 'static {
-    let (ways, timeout) = (Arc::clone(ways), config.connect_timeout);
-    tower::service_fn(move |_| Arc::clone(&ways).dial(timeout))
+    let (addresses, timeout) = (Arc::clone(addresses), config.connect_timeout);
+    tower::service_fn(move |_| Arc::clone(&addresses).dial(timeout))
 }
 
 /// Adds the client's id and version to every call.
 #[derive(Clone, Debug)]
-pub(crate) struct Identify {
+pub(crate) struct ClientMetadata {
     client_id: MetadataValue<Ascii>,
     /// Makes brokers name the leader instead of forwarding the request.
     is_direct: bool,
 }
 
-impl Interceptor for Identify {
+impl Interceptor for ClientMetadata {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         let metadata = request.metadata_mut();
         metadata.insert("headwater-client-id", self.client_id.clone());

@@ -26,12 +26,12 @@ fn split(group: &str) -> (String, String) {
 }
 
 /// Converts a selection of partitions by topic. An empty partition list selects the whole topic.
-fn partitions(asked: &[(String, Vec<u32>)]) -> Vec<v1::TopicPartitions> {
+fn partitions(selection: &[(String, Vec<u32>)]) -> Vec<v1::TopicPartitions> {
     let topic = |(topic, partitions): &(String, Vec<u32>)| v1::TopicPartitions {
         topic: topic.clone(),
         partitions: partitions.iter().copied().map(partition_number).collect(),
     };
-    asked.iter().map(topic).collect()
+    selection.iter().map(topic).collect()
 }
 
 impl Admin {
@@ -41,51 +41,58 @@ impl Admin {
         let mut groups = Vec::new();
         let mut page_token = String::new();
         loop {
-            let request = self.any().unary(v1::ListGroupsRequest {
+            let request = self.transport().unary(v1::ListGroupsRequest {
                 namespace: namespace.unwrap_or_default().to_owned(),
                 page_token: page_token.clone(),
                 ..v1::ListGroupsRequest::default()
             });
-            let answer = self.answer(self.any().group_service().list_groups(request).await)?;
-            groups.extend(answer.groups);
-            if answer.next_page_token.is_empty() {
+            let response =
+                self.into_response(self.transport().group_service().list_groups(request).await)?;
+            groups.extend(response.groups);
+            if response.next_page_token.is_empty() {
                 return Ok(groups);
             }
-            if answer.next_page_token == page_token {
+            if response.next_page_token == page_token {
                 let message = "the broker returned the same page of groups twice";
                 return Err(Error::protocol(message));
             }
-            page_token = answer.next_page_token;
+            page_token = response.next_page_token;
         }
     }
 
     /// Describes a group: its members, their assignments, and the lag of each partition.
     pub async fn get_group(&self, group: &str) -> Result<GetGroupResponse, Error> {
         let (namespace, group) = split(group);
-        let request = self.any().unary(v1::GetGroupRequest { namespace, group });
-        self.answer(self.any().group_service().get_group(request).await)
+        let request = self
+            .transport()
+            .unary(v1::GetGroupRequest { namespace, group });
+        self.into_response(self.transport().group_service().get_group(request).await)
     }
 
     /// Deletes a group and its committed offsets. The group must have no members.
     pub async fn delete_group(&self, group: &str) -> Result<(), Error> {
         let (namespace, group) = split(group);
         let request = self
-            .any()
+            .transport()
             .unary(v1::DeleteGroupRequest { namespace, group });
-        let deleted = self.any().group_service().delete_group(request).await;
-        self.answer(deleted).map(drop)
+        let deleted = self.transport().group_service().delete_group(request).await;
+        self.into_response(deleted).map(drop)
     }
 
     /// Returns the committed offsets of a group.
     pub async fn group_offsets(&self, group: &str) -> Result<Vec<GroupOffset>, Error> {
         let (namespace, group) = split(group);
-        let request = self.any().unary(v1::FetchOffsetsRequest {
+        let request = self.transport().unary(v1::FetchOffsetsRequest {
             namespace,
             group,
             partitions: Vec::new(),
         });
-        let answer = self.any().group_service().fetch_offsets(request).await;
-        Ok(self.answer(answer)?.offsets)
+        let response = self
+            .transport()
+            .group_service()
+            .fetch_offsets(request)
+            .await;
+        Ok(self.into_response(response)?.offsets)
     }
 
     /// Resets the committed offsets of a group, which must have no members.
@@ -96,22 +103,26 @@ impl Admin {
     pub async fn reset_offsets(
         &self,
         group: &str,
-        asked: &[(String, Vec<u32>)],
+        selection: &[(String, Vec<u32>)],
         to: ResetTo,
         validate_only: bool,
     ) -> Result<Vec<ResetOffset>, Error> {
         let (namespace, group) = split(group);
-        let request = self.any().unary(v1::ResetOffsetsRequest {
+        let request = self.transport().unary(v1::ResetOffsetsRequest {
             namespace,
             group,
-            partitions: partitions(asked),
+            partitions: partitions(selection),
             to: Some(match to {
                 ResetTo::Position(position) => To::Position(position.into()),
                 ResetTo::Shift(by) => To::Shift(by),
             }),
             validate_only,
         });
-        let answer = self.any().group_service().reset_offsets(request).await;
-        Ok(self.answer(answer)?.offsets)
+        let response = self
+            .transport()
+            .group_service()
+            .reset_offsets(request)
+            .await;
+        Ok(self.into_response(response)?.offsets)
     }
 }

@@ -5,7 +5,7 @@
 
 use headwater_proto::v1;
 
-use super::{Admin, present};
+use super::{Admin, required};
 use crate::error::Error;
 use crate::types::{GetQuorumResponse, Plan, ReplaceBrokerResponse};
 use crate::wire::partition_number;
@@ -13,8 +13,8 @@ use crate::wire::partition_number;
 impl Admin {
     /// Returns the state of the metadata quorum: its leader, term and voters.
     pub async fn quorum(&self) -> Result<GetQuorumResponse, Error> {
-        let request = self.any().unary(v1::GetQuorumRequest {});
-        self.answer(self.any().cluster_service().get_quorum(request).await)
+        let request = self.transport().unary(v1::GetQuorumRequest {});
+        self.into_response(self.transport().cluster_service().get_quorum(request).await)
     }
 
     /// Moves leadership off a broker and stops placing new replicas on it.
@@ -22,24 +22,34 @@ impl Admin {
     /// Returns the planned moves, which continue in the background. With `validate_only`, nothing
     /// is changed.
     pub async fn drain_broker(&self, broker_id: i32, validate_only: bool) -> Result<Plan, Error> {
-        let request = self.any().unary(v1::DrainBrokerRequest {
+        let request = self.transport().unary(v1::DrainBrokerRequest {
             broker_id,
             validate_only,
         });
-        let answer = self.answer(self.any().cluster_service().drain_broker(request).await)?;
-        present(answer.plan, "DrainBrokerResponse.plan")
+        let response = self.into_response(
+            self.transport()
+                .cluster_service()
+                .drain_broker(request)
+                .await,
+        )?;
+        required(response.plan, "DrainBrokerResponse.plan")
     }
 
     /// Reverts a drain, or cancels a decommission that is still in progress.
     ///
     /// With `validate_only`, returns the plan without changing anything.
     pub async fn undrain_broker(&self, broker_id: i32, validate_only: bool) -> Result<Plan, Error> {
-        let request = self.any().unary(v1::UndrainBrokerRequest {
+        let request = self.transport().unary(v1::UndrainBrokerRequest {
             broker_id,
             validate_only,
         });
-        let answer = self.answer(self.any().cluster_service().undrain_broker(request).await)?;
-        present(answer.plan, "UndrainBrokerResponse.plan")
+        let response = self.into_response(
+            self.transport()
+                .cluster_service()
+                .undrain_broker(request)
+                .await,
+        )?;
+        required(response.plan, "UndrainBrokerResponse.plan")
     }
 
     /// Moves all replicas off a broker, then permanently removes it from the cluster.
@@ -51,13 +61,13 @@ impl Admin {
         broker_id: i32,
         validate_only: bool,
     ) -> Result<Plan, Error> {
-        let request = self.any().unary(v1::DecommissionBrokerRequest {
+        let request = self.transport().unary(v1::DecommissionBrokerRequest {
             broker_id,
             validate_only,
         });
-        let mut service = self.any().cluster_service();
-        let answer = self.answer(service.decommission_broker(request).await)?;
-        present(answer.plan, "DecommissionBrokerResponse.plan")
+        let mut service = self.transport().cluster_service();
+        let response = self.into_response(service.decommission_broker(request).await)?;
+        required(response.plan, "DecommissionBrokerResponse.plan")
     }
 
     /// Reassigns the replicas of a broker whose disk is lost to `replacement`, or by default to the
@@ -72,13 +82,18 @@ impl Admin {
         accept_loss: bool,
         validate_only: bool,
     ) -> Result<ReplaceBrokerResponse, Error> {
-        let request = self.any().unary(v1::ReplaceBrokerRequest {
+        let request = self.transport().unary(v1::ReplaceBrokerRequest {
             broker_id,
             replacement_id: replacement.unwrap_or(0),
             accept_loss,
             validate_only,
         });
-        self.answer(self.any().cluster_service().replace_broker(request).await)
+        self.into_response(
+            self.transport()
+                .cluster_service()
+                .replace_broker(request)
+                .await,
+        )
     }
 
     /// Spreads replicas and leaders evenly across the brokers.
@@ -87,10 +102,10 @@ impl Admin {
     /// is changed.
     pub async fn rebalance_partitions(&self, validate_only: bool) -> Result<Plan, Error> {
         let request = v1::RebalancePartitionsRequest { validate_only };
-        let request = self.any().unary(request);
-        let mut service = self.any().cluster_service();
-        let answer = self.answer(service.rebalance_partitions(request).await)?;
-        present(answer.plan, "RebalancePartitionsResponse.plan")
+        let request = self.transport().unary(request);
+        let mut service = self.transport().cluster_service();
+        let response = self.into_response(service.rebalance_partitions(request).await)?;
+        required(response.plan, "RebalancePartitionsResponse.plan")
     }
 
     /// Reassigns one partition to the brokers in `replicas`. The first is the preferred leader.
@@ -104,14 +119,19 @@ impl Admin {
         replicas: &[i32],
         validate_only: bool,
     ) -> Result<Plan, Error> {
-        let request = self.any().unary(v1::MovePartitionRequest {
+        let request = self.transport().unary(v1::MovePartitionRequest {
             topic: topic.to_owned(),
             partition: partition_number(partition),
             replicas: replicas.to_vec(),
             validate_only,
         });
-        let answer = self.answer(self.any().cluster_service().move_partition(request).await)?;
-        present(answer.plan, "MovePartitionResponse.plan")
+        let response = self.into_response(
+            self.transport()
+                .cluster_service()
+                .move_partition(request)
+                .await,
+        )?;
+        required(response.plan, "MovePartitionResponse.plan")
     }
 
     /// Forces an unclean leader election: makes a broker the leader of a partition that has none.
@@ -125,14 +145,19 @@ impl Admin {
         broker_id: i32,
         validate_only: bool,
     ) -> Result<Plan, Error> {
-        let request = self.any().unary(v1::ElectLeaderRequest {
+        let request = self.transport().unary(v1::ElectLeaderRequest {
             topic: topic.to_owned(),
             partition: partition_number(partition),
             broker_id,
             accept_loss: true,
             validate_only,
         });
-        let answer = self.answer(self.any().cluster_service().elect_leader(request).await)?;
-        present(answer.plan, "ElectLeaderResponse.plan")
+        let response = self.into_response(
+            self.transport()
+                .cluster_service()
+                .elect_leader(request)
+                .await,
+        )?;
+        required(response.plan, "ElectLeaderResponse.plan")
     }
 }

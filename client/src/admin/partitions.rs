@@ -21,8 +21,13 @@ impl Admin {
     /// respond.
     pub async fn describe_partitions(&self, topic: &str) -> Result<ListPartitionsResponse, Error> {
         let topic = topic.to_owned();
-        let request = self.any().unary(v1::ListPartitionsRequest { topic });
-        self.answer(self.any().topic_service().list_partitions(request).await)
+        let request = self.transport().unary(v1::ListPartitionsRequest { topic });
+        self.into_response(
+            self.transport()
+                .topic_service()
+                .list_partitions(request)
+                .await,
+        )
     }
 
     /// Resolves a position to an offset for each of the given partitions.
@@ -31,18 +36,18 @@ impl Admin {
     pub async fn list_offsets(
         &self,
         topic: &str,
-        questions: &[(u32, Position)],
+        queries: &[(u32, Position)],
     ) -> Result<Vec<PartitionOffset>, Error> {
-        let question = |(partition, position): &(u32, Position)| v1::ListOffsetsPartition {
+        let to_wire = |(partition, position): &(u32, Position)| v1::ListOffsetsPartition {
             partition: partition_number(*partition),
             position: Some((*position).into()),
         };
-        let request = self.any().unary(v1::ListOffsetsRequest {
+        let request = self.transport().unary(v1::ListOffsetsRequest {
             topic: topic.to_owned(),
-            partitions: questions.iter().map(question).collect(),
+            partitions: queries.iter().map(to_wire).collect(),
         });
-        let answer = self.any().topic_service().list_offsets(request).await;
-        one_for_each(questions.len(), self.answer(answer)?.offsets)
+        let response = self.transport().topic_service().list_offsets(request).await;
+        check_entry_count(queries.len(), self.into_response(response)?.offsets)
     }
 
     /// Deletes the records before an offset in each of the given partitions, by advancing the log
@@ -55,22 +60,26 @@ impl Admin {
         topic: &str,
         before: &[(u32, Option<u64>)],
     ) -> Result<Vec<DeletedRecords>, Error> {
-        let question = |(partition, offset): &(u32, Option<u64>)| v1::DeleteRecordsPartition {
+        let to_wire = |(partition, offset): &(u32, Option<u64>)| v1::DeleteRecordsPartition {
             partition: partition_number(*partition),
             before_offset: offset.map_or(-1, wire_offset),
         };
-        let request = self.any().unary(v1::DeleteRecordsRequest {
+        let request = self.transport().unary(v1::DeleteRecordsRequest {
             topic: topic.to_owned(),
-            partitions: before.iter().map(question).collect(),
+            partitions: before.iter().map(to_wire).collect(),
         });
-        let answer = self.any().topic_service().delete_records(request).await;
-        one_for_each(before.len(), self.answer(answer)?.partitions)
+        let response = self
+            .transport()
+            .topic_service()
+            .delete_records(request)
+            .await;
+        check_entry_count(before.len(), self.into_response(response)?.partitions)
     }
 }
 
-fn one_for_each<A>(questions: usize, answers: Vec<A>) -> Result<Vec<A>, Error> {
-    match answers.len() == questions {
-        true => Ok(answers),
+fn check_entry_count<A>(expected: usize, responses: Vec<A>) -> Result<Vec<A>, Error> {
+    match responses.len() == expected {
+        true => Ok(responses),
         false => Err(Error::protocol(
             "the response does not have one entry for each request",
         )),

@@ -27,7 +27,7 @@ impl Admin {
     pub async fn reporter(&self) -> Result<(Admin, GetClusterResponse), Error> {
         let configured: BTreeSet<_> = self.brokers.config().addresses()?.into_iter().collect();
         let fallback = async {
-            sleep(limits::BROKER_SILENCE).await;
+            sleep(limits::METADATA_HEDGE_DELAY).await;
             match self.first_in_quorum(&configured, None).await {
                 Some(reporter) => reporter,
                 None => pending().await,
@@ -60,7 +60,7 @@ impl Admin {
         let Ok((better, _)) = self.reporter().await else {
             return false;
         };
-        if better.any().is(self.any()) {
+        if better.transport().is(self.transport()) {
             return false;
         }
         let address = &better.brokers.config().endpoint;
@@ -68,7 +68,7 @@ impl Admin {
             address,
             "the broker has lost the quorum; switching to another one"
         );
-        self.any().redirect(self.brokers.config(), address);
+        self.transport().redirect(self.brokers.config(), address);
         true
     }
 
@@ -79,8 +79,11 @@ impl Admin {
         addresses: &BTreeSet<String>,
         cluster_id: Option<&str>,
     ) -> Option<Reporter> {
-        let patience = limits::LEADER_SILENCE.min(self.any().request_timeout() / 2);
-        let probes = addresses.iter().map(|it| timeout(patience, self.probe(it)));
+        let probe_timeout =
+            limits::LEADER_SUSPECT_AFTER.min(self.transport().request_timeout() / 2);
+        let probes = addresses
+            .iter()
+            .map(|it| timeout(probe_timeout, self.probe(it)));
         let mut probes: FuturesUnordered<_> = probes.collect();
         while let Some(probed) = probes.next().await {
             if let Ok(Ok((admin, cluster))) = probed

@@ -168,30 +168,30 @@ impl ConsumerBuilder {
                 topics.insert(name.clone(), start::topic(&admin, name).await?);
             }
         }
-        let mut whole_topics = Vec::new();
+        let mut subscribed_topics = Vec::new();
         // Keyed by full name, because the same topic may be given under two names.
         let mut starts: BTreeMap<Arc<str>, (Topic, BTreeMap<u32, Position>)> = BTreeMap::new();
         for (name, position) in &self.topics {
             let topic = topics[name].clone();
             let all = (0..topic.partitions).map(|it| (it, *position)).collect();
-            whole_topics.push(topic.clone());
+            subscribed_topics.push(topic.clone());
             starts.insert(Arc::clone(&topic.full_name), (topic, all));
         }
         for (name, partition, position) in &self.partitions {
             let topic = topics[name].clone();
             let entry = starts.entry(Arc::clone(&topic.full_name));
-            let (_, some) = entry.or_insert_with(|| (topic, BTreeMap::new()));
-            some.insert(*partition, *position);
+            let (_, positions) = entry.or_insert_with(|| (topic, BTreeMap::new()));
+            positions.insert(*partition, *position);
         }
-        let mut readings = Vec::new();
+        let mut cursors = Vec::new();
         for (topic, starts) in starts.values() {
-            readings.extend(start::readings(&admin, topic, starts, self.until_latest).await?);
+            cursors.extend(start::create_cursors(&admin, topic, starts, self.until_latest).await?);
         }
         let until_latest = self.until_latest;
         let mut consumer = self.empty()?;
-        consumer.readings = readings;
+        consumer.cursors = cursors;
         if !until_latest {
-            consumer.whole_topics = whole_topics;
+            consumer.subscribed_topics = subscribed_topics;
         }
         Ok(consumer)
     }
@@ -211,14 +211,14 @@ impl ConsumerBuilder {
         Ok(Consumer {
             streams: Streams::new(settings),
             admin,
-            readings: Vec::new(),
-            whole_topics: Vec::new(),
-            refreshed: Instant::now(),
+            cursors: Vec::new(),
+            subscribed_topics: Vec::new(),
+            refreshed_at: Instant::now(),
             refresh_interval: self.refresh_interval,
             on_out_of_range: self.on_out_of_range,
             skip_data_loss: self.skip_data_loss,
             decoded_bytes_max: self.decoded_bytes_max,
-            ask_again_at: None,
+            retry_at: None,
         })
     }
 }

@@ -7,13 +7,13 @@ use crate::types::Metadata;
 
 impl Consumer {
     /// Updates every partition's leader from `metadata` and restarts the streams.
-    pub(super) fn follow(&mut self, metadata: &Metadata) {
+    pub(super) fn update_leaders(&mut self, metadata: &Metadata) {
         for topic in &metadata.topics {
             let leaders = leaders(&metadata.brokers, topic);
-            let readings = self.readings.iter_mut();
-            for reading in readings.filter(|reading| *reading.full_name == *topic.name) {
-                if let Some(leader) = leaders.get(reading.partition as usize) {
-                    reading.leader.clone_from(leader);
+            let cursors = self.cursors.iter_mut();
+            for cursor in cursors.filter(|cursor| *cursor.full_name == *topic.name) {
+                if let Some(leader) = leaders.get(cursor.partition as usize) {
+                    cursor.leader.clone_from(leader);
                 }
             }
         }
@@ -21,17 +21,17 @@ impl Consumer {
     }
 
     /// Switches a partition to the leader named in a `NOT_LEADER` error.
-    pub(super) fn led_elsewhere(&mut self, error: &Error) {
-        let named = || {
+    pub(super) fn follow_leader_hint(&mut self, error: &Error) {
+        let hint = || {
             let broker = error.broker()?;
             let partition = broker.metadata.get("partition")?.parse().ok()?;
             let index = self.find(broker.metadata.get("topic")?, partition)?;
             Some((index, error.leader()?))
         };
-        if let Some((index, leader)) = named() {
+        if let Some((index, leader)) = hint() {
             let leader = Some(leader.into());
             self.streams.restart_from(&leader);
-            self.readings[index].leader = leader;
+            self.cursors[index].leader = leader;
         }
     }
 }

@@ -18,8 +18,8 @@ use headwater_record::Batch;
 
 pub use config::{ConsumerBuilder, OnOutOfRange};
 
-use self::partition::Opened;
-pub(crate) use self::partition::Reading;
+use self::partition::Decoded;
+pub(crate) use self::partition::PartitionCursor;
 use self::start::Topic;
 use self::streams::Streams;
 use self::subscription::Event;
@@ -55,17 +55,17 @@ pub struct Consumer {
     admin: Admin,
     streams: Streams,
     /// Sorted by topic and partition.
-    readings: Vec<Reading>,
+    cursors: Vec<PartitionCursor>,
     /// Topics subscribed as a whole, whose new partitions are picked up.
-    whole_topics: Vec<Topic>,
-    /// The last time `whole_topics` were checked for new partitions.
-    refreshed: Instant,
+    subscribed_topics: Vec<Topic>,
+    /// The last time `subscribed_topics` were checked for new partitions.
+    refreshed_at: Instant,
     refresh_interval: Duration,
     on_out_of_range: OnOutOfRange,
     skip_data_loss: bool,
     decoded_bytes_max: usize,
     /// The time at which to retry the partitions that were excluded after an error.
-    ask_again_at: Option<Instant>,
+    retry_at: Option<Instant>,
 }
 
 impl Consumer {
@@ -92,25 +92,25 @@ impl Consumer {
             let Some(data) = self.next_data().await? else {
                 return Ok(None);
             };
-            let reading = &mut self.readings[data.reading];
+            let cursor = &mut self.cursors[data.cursor];
             let bytes = data.message.batches.clone();
-            let Opened {
+            let Decoded {
                 records,
                 next_offset,
-            } = match reading.new_records(bytes, self.decoded_bytes_max) {
-                Ok(opened) => opened,
-                Err(error) => return Err(self.unreadable(data.reading, error)),
+            } = match cursor.new_records(bytes, self.decoded_bytes_max) {
+                Ok(decoded) => decoded,
+                Err(error) => return Err(self.on_unreadable(data.cursor, error)),
             };
-            reading.advance(next_offset.unwrap_or(data.next_offset));
+            cursor.advance(next_offset.unwrap_or(data.next_offset));
             if next_offset.is_some() {
-                self.streams.bring_again(data.message);
+                self.streams.push_back(data.message);
             }
             if !records.is_empty() {
                 return Ok(Some(ConsumerBatch {
-                    topic: Arc::clone(&reading.topic),
-                    partition: reading.partition,
+                    topic: Arc::clone(&cursor.topic),
+                    partition: cursor.partition,
                     records,
-                    next_offset: reading.position,
+                    next_offset: cursor.position,
                     high_watermark: data.high_watermark,
                 }));
             }
@@ -131,18 +131,18 @@ impl Consumer {
             let Some(data) = self.next_data().await? else {
                 return Ok(None);
             };
-            let reading = &mut self.readings[data.reading];
-            let batches = match reading.new_batches(data.message.batches) {
+            let cursor = &mut self.cursors[data.cursor];
+            let batches = match cursor.new_batches(data.message.batches) {
                 Ok(batches) => batches,
-                Err(error) => return Err(self.unreadable(data.reading, error)),
+                Err(error) => return Err(self.on_unreadable(data.cursor, error)),
             };
-            reading.advance(data.next_offset);
+            cursor.advance(data.next_offset);
             if !batches.is_empty() {
                 return Ok(Some(RawBatches {
-                    topic: Arc::clone(&reading.topic),
-                    partition: reading.partition,
+                    topic: Arc::clone(&cursor.topic),
+                    partition: cursor.partition,
                     batches,
-                    next_offset: reading.position,
+                    next_offset: cursor.position,
                     high_watermark: data.high_watermark,
                 }));
             }
@@ -184,15 +184,15 @@ impl Consumer {
     ) -> Result<(), Error> {
         let topic = start::topic(&self.admin, topic).await?;
         let starts = BTreeMap::from([(partition, position)]);
-        let new = start::readings(&self.admin, &topic, &starts, false).await?;
+        let new = start::create_cursors(&self.admin, &topic, &starts, false).await?;
         for new in new {
             match self.find(&topic.full_name, partition) {
                 Some(index) => {
-                    let reading = &mut self.readings[index];
-                    reading.position = new.position;
-                    reading.leader = new.leader;
-                    reading.stopped = None;
-                    reading.left_out = false;
+                    let cursor = &mut self.cursors[index];
+                    cursor.position = new.position;
+                    cursor.leader = new.leader;
+                    cursor.stopped = None;
+                    cursor.is_excluded = false;
                 }
                 None => self.add(vec![new]),
             }
@@ -202,80 +202,81 @@ impl Consumer {
     }
 
     /// Stops reading a partition.
-    pub(crate) fn forget(&mut self, full_name: &str, partition: u32) {
+    pub(crate) fn remove_partition(&mut self, full_name: &str, partition: u32) {
         if let Some(index) = self.find(full_name, partition) {
-            self.readings.remove(index);
+            self.cursors.remove(index);
             self.streams.restart();
         }
     }
 
     /// Whether any partition is neither stopped nor at its end.
     pub(crate) fn is_reading(&self) -> bool {
-        self.readings.iter().any(Reading::is_wanted)
+        self.cursors.iter().any(PartitionCursor::is_active)
     }
 
     /// Returns the progress of every partition being read, sorted by topic and partition.
     pub fn partitions(&self) -> Vec<PartitionProgress> {
-        let progress = |reading: &Reading| PartitionProgress {
-            topic: Arc::clone(&reading.topic),
-            partition: reading.partition,
-            position: reading.position,
-            log_start_offset: reading.log_start_offset,
-            high_watermark: reading.high_watermark,
+        let progress = |cursor: &PartitionCursor| PartitionProgress {
+            topic: Arc::clone(&cursor.topic),
+            partition: cursor.partition,
+            position: cursor.position,
+            log_start_offset: cursor.log_start_offset,
+            high_watermark: cursor.high_watermark,
         };
-        self.readings.iter().map(progress).collect()
+        self.cursors.iter().map(progress).collect()
     }
 
     /// Returns the next offset to be read from a partition, or `None` if the consumer is not
     /// reading it.
     pub fn position(&self, topic: &str, partition: u32) -> Option<u64> {
-        let named = |reading: &&Reading| *reading.topic == *topic || *reading.full_name == *topic;
-        let mut readings = self.readings.iter().filter(named);
+        let named =
+            |cursor: &&PartitionCursor| *cursor.topic == *topic || *cursor.full_name == *topic;
+        let mut cursors = self.cursors.iter().filter(named);
         Some(
-            readings
-                .find(|reading| reading.partition == partition)?
+            cursors
+                .find(|cursor| cursor.partition == partition)?
                 .position,
         )
     }
 
     /// Returns the next data of an active partition, or `None` once all have reached their end.
-    async fn next_data(&mut self) -> Result<Option<Data>, Error> {
+    async fn next_data(&mut self) -> Result<Option<FetchedData>, Error> {
         loop {
-            if !self.readings.iter().any(Reading::is_asked_for) {
-                if !self.readings.iter().any(Reading::is_wanted) {
+            if !self.cursors.iter().any(PartitionCursor::is_subscribed) {
+                if !self.cursors.iter().any(PartitionCursor::is_active) {
                     let stopped = self
-                        .readings
+                        .cursors
                         .iter()
-                        .find_map(|reading| reading.stopped.clone());
+                        .find_map(|cursor| cursor.stopped.clone());
                     return stopped.map_or(Ok(None), Err);
                 }
-                self.ask_again();
+                self.retry_excluded();
             }
             self.refresh().await?;
-            let event = match self.streams.next(&self.readings).await {
+            let event = match self.streams.next(&self.cursors).await {
                 Ok(Some(event)) => event,
                 Ok(None) => continue,
                 Err(error) => {
-                    self.failed(error).await?;
+                    self.on_stream_error(error).await?;
                     continue;
                 }
             };
             // Retry excluded partitions only after an event has arrived, so that the others make
             // progress between any two attempts.
-            if self.ask_again_at.is_some_and(|at| at <= Instant::now()) {
-                self.ask_again();
+            if self.retry_at.is_some_and(|at| at <= Instant::now()) {
+                self.retry_excluded();
             }
             match event {
                 Event::Data(data) => {
-                    if let Some(data) = self.take(*data).await? {
+                    if let Some(data) = self.on_data(*data).await? {
                         return Ok(Some(data));
                     }
                 }
-                Event::Leaders(metadata) => self.follow(&metadata),
+                Event::Leaders(metadata) => self.update_leaders(&metadata),
                 Event::Heartbeat(partitions) => {
                     for data in &partitions {
                         if let Some(index) = self.find_wire(&data.topic, data.partition) {
-                            self.readings[index].heard(data);
+                            self.cursors[index].update_bounds(data);
                         }
                     }
                 }
@@ -283,7 +284,7 @@ impl Consumer {
         }
     }
 
-    async fn take(&mut self, data: v1::PartitionData) -> Result<Option<Data>, Error> {
+    async fn on_data(&mut self, data: v1::PartitionData) -> Result<Option<FetchedData>, Error> {
         let index = self.find_wire(&data.topic, data.partition);
         if let Some(error) = data.error {
             let mut error = Error::from(error);
@@ -294,24 +295,24 @@ impl Consumer {
                     .insert("partition".to_owned(), data.partition.to_string());
             }
             self.streams.end(&error);
-            self.failed(error).await?;
+            self.on_stream_error(error).await?;
             return Ok(None);
         }
         let Some(index) = index else {
-            let place = format!("{}/{}", data.topic, data.partition);
+            let name = format!("{}/{}", data.topic, data.partition);
             self.streams.restart();
-            return Err(Error::protocol(format!("{place} was not requested")));
+            return Err(Error::protocol(format!("{name} was not requested")));
         };
-        self.readings[index].heard(&data);
+        self.cursors[index].update_bounds(&data);
         let (Ok(next_offset), Ok(high_watermark)) = (
             u64::try_from(data.next_offset),
             u64::try_from(data.high_watermark),
         ) else {
-            return Err(self.unreadable(index, Error::protocol("an offset is negative")));
+            return Err(self.on_unreadable(index, Error::protocol("an offset is negative")));
         };
-        let wanted = self.readings[index].is_wanted();
-        let data = Data {
-            reading: index,
+        let wanted = self.cursors[index].is_active();
+        let data = FetchedData {
+            cursor: index,
             message: data,
             next_offset,
             high_watermark,
@@ -321,12 +322,13 @@ impl Consumer {
 
     /// Checks subscribed topics for new partitions once the refresh interval has passed.
     async fn refresh(&mut self) -> Result<(), Error> {
-        if self.whole_topics.is_empty() || self.refreshed.elapsed() < self.refresh_interval {
+        if self.subscribed_topics.is_empty() || self.refreshed_at.elapsed() < self.refresh_interval
+        {
             return Ok(());
         }
-        self.refreshed = Instant::now();
-        for index in 0..self.whole_topics.len() {
-            let known = &mut self.whole_topics[index];
+        self.refreshed_at = Instant::now();
+        for index in 0..self.subscribed_topics.len() {
+            let known = &mut self.subscribed_topics[index];
             match new_partitions(&self.admin, known).await {
                 Ok(added) if added.is_empty() => {}
                 // Apply this before the next lookup, where the caller may cancel the future.
@@ -342,16 +344,16 @@ impl Consumer {
         Ok(())
     }
 
-    fn add(&mut self, readings: Vec<Reading>) {
-        self.readings.extend(readings);
-        self.readings
+    fn add(&mut self, cursors: Vec<PartitionCursor>) {
+        self.cursors.extend(cursors);
+        self.cursors
             .sort_by(|a, b| (&a.full_name, a.partition).cmp(&(&b.full_name, b.partition)));
     }
 
     fn find(&self, full_name: &str, partition: u32) -> Option<usize> {
         let key = (full_name, partition);
-        let place = |reading: &Reading| (&*reading.full_name, reading.partition).cmp(&key);
-        self.readings.binary_search_by(place).ok()
+        let compare = |cursor: &PartitionCursor| (&*cursor.full_name, cursor.partition).cmp(&key);
+        self.cursors.binary_search_by(compare).ok()
     }
 
     fn find_wire(&self, full_name: &str, partition: i32) -> Option<usize> {
@@ -360,23 +362,23 @@ impl Consumer {
 }
 
 /// One partition's data from a fetch response.
-struct Data {
+struct FetchedData {
     /// Index of the partition's cursor.
-    reading: usize,
+    cursor: usize,
     message: v1::PartitionData,
     next_offset: u64,
     high_watermark: u64,
 }
 
 /// Creates cursors at the earliest offset for partitions that were added to a topic.
-async fn new_partitions(admin: &Admin, known: &mut Topic) -> Result<Vec<Reading>, Error> {
-    let now = start::topic(admin, &known.name).await?;
-    let starts = (known.partitions..now.partitions)
+async fn new_partitions(admin: &Admin, known: &mut Topic) -> Result<Vec<PartitionCursor>, Error> {
+    let current = start::topic(admin, &known.name).await?;
+    let starts = (known.partitions..current.partitions)
         .map(|it| (it, Position::Earliest))
         .collect();
-    let readings = start::readings(admin, &now, &starts, false).await?;
-    known.partitions = known.partitions.max(now.partitions);
-    Ok(readings)
+    let cursors = start::create_cursors(admin, &current, &starts, false).await?;
+    known.partitions = known.partitions.max(current.partitions);
+    Ok(cursors)
 }
 
 /// Consecutive records of one partition, returned by [`Consumer::next_batch`].

@@ -13,7 +13,7 @@ use crate::record::ConsumerRecord;
 
 /// The read state of one partition. `position <= high_watermark` unless the broker lost records.
 #[derive(Debug)]
-pub(crate) struct Reading {
+pub(crate) struct PartitionCursor {
     /// The topic name as given by the application.
     pub(super) topic: Arc<str>,
     /// The broker's name for the topic: `namespace/name`.
@@ -33,11 +33,11 @@ pub(crate) struct Reading {
     /// The error that stopped this partition, until the next seek.
     pub(super) stopped: Option<Error>,
     /// Temporarily excluded from the subscription after an error.
-    pub(super) left_out: bool,
+    pub(super) is_excluded: bool,
 }
 
 /// A range of damaged records.
-pub(super) struct Damage {
+pub(super) struct DamagedRange {
     pub(super) start_offset: u64,
     /// Exclusive.
     pub(super) end_offset: u64,
@@ -47,27 +47,27 @@ pub(super) struct Damage {
 
 /// The records decoded from a response.
 #[derive(Debug)]
-pub(crate) struct Opened {
+pub(crate) struct Decoded {
     pub(crate) records: Vec<ConsumerRecord>,
     /// The offset at which to resume in the same response, if it was only partly decoded.
     pub(crate) next_offset: Option<u64>,
 }
 
 /// The remaining budget for decoding a response.
-struct Room {
+struct DecodeBudget {
     bytes: usize,
     records: usize,
 }
 
-impl Reading {
+impl PartitionCursor {
     /// Creates a cursor at `position`, with no end offset.
     pub(crate) fn new(
         topic: Arc<str>,
         full_name: Arc<str>,
         partition: u32,
         position: u64,
-    ) -> Reading {
-        Reading {
+    ) -> PartitionCursor {
+        PartitionCursor {
             topic,
             full_name,
             topic_id: "".into(),
@@ -78,7 +78,7 @@ impl Reading {
             log_start_offset: None,
             high_watermark: None,
             stopped: None,
-            left_out: false,
+            is_excluded: false,
         }
     }
 
@@ -87,17 +87,17 @@ impl Reading {
     }
 
     /// Whether the partition is neither stopped nor at its end.
-    pub(super) fn is_wanted(&self) -> bool {
+    pub(super) fn is_active(&self) -> bool {
         self.stopped.is_none() && !self.is_at_end()
     }
 
     /// Whether the partition belongs in the subscription.
-    pub(super) fn is_asked_for(&self) -> bool {
-        self.is_wanted() && !self.left_out
+    pub(super) fn is_subscribed(&self) -> bool {
+        self.is_active() && !self.is_excluded
     }
 
     /// Records the log start offset and high watermark from a response.
-    pub(crate) fn heard(&mut self, data: &v1::PartitionData) {
+    pub(crate) fn update_bounds(&mut self, data: &v1::PartitionData) {
         self.log_start_offset = u64::try_from(data.log_start_offset).ok();
         self.high_watermark = u64::try_from(data.high_watermark).ok();
     }
@@ -110,18 +110,18 @@ impl Reading {
 
     /// Returns the batches of a response that contain unread records.
     pub(super) fn new_batches(&self, bytes: Bytes) -> Result<Vec<Batch>, Error> {
-        let mut left = bytes.len();
+        let mut remaining = bytes.len();
         let mut new = Vec::new();
         for batch in headwater_record::batches(bytes) {
             let batch = batch.map_err(|error| self.unreadable(error))?;
             let header = batch.header();
-            left -= header.size_bytes;
+            remaining -= header.size_bytes;
             let end = self.until.unwrap_or(u64::MAX);
             if header.end_offset().get() > self.position && header.base_offset.get() < end {
                 new.push(batch);
             }
         }
-        if left > 0 {
+        if remaining > 0 {
             return Err(self.unreadable("a message ends within a batch"));
         }
         Ok(new)
@@ -133,7 +133,7 @@ impl Reading {
         &self,
         bytes: Bytes,
         decoded_bytes_max: usize,
-    ) -> Result<Opened, Error> {
+    ) -> Result<Decoded, Error> {
         let batches = self.new_batches(bytes)?;
         let count = batches
             .iter()
@@ -141,18 +141,18 @@ impl Reading {
             .sum();
         // Cap the allocation: a record count is not validated until its batch is decoded.
         let mut records = Vec::with_capacity(usize::min(count, 1 << 16));
-        let mut room = Room {
+        let mut budget = DecodeBudget {
             bytes: decoded_bytes_max,
             records: limits::DECODED_RECORDS_MAX,
         };
         let mut next_offset = None;
         for batch in batches.iter().filter(|batch| !batch.header().is_control()) {
-            next_offset = self.open(batch, &mut room, &mut records)?;
+            next_offset = self.decode_batch(batch, &mut budget, &mut records)?;
             if next_offset.is_some() {
                 break;
             }
         }
-        Ok(Opened {
+        Ok(Decoded {
             records,
             next_offset,
         })
@@ -160,10 +160,10 @@ impl Reading {
 
     /// Decodes a batch's records within the budget. Returns the offset to resume at if any are
     /// left.
-    fn open(
+    fn decode_batch(
         &self,
         batch: &Batch,
-        room: &mut Room,
+        budget: &mut DecodeBudget,
         records: &mut Vec<ConsumerRecord>,
     ) -> Result<Option<u64>, Error> {
         let header = batch.header();
@@ -171,11 +171,11 @@ impl Reading {
         // budget.
         let is_compressed = header.compression() != Compression::None;
         let bytes_max = if is_compressed {
-            room.bytes
+            budget.bytes
         } else {
             usize::MAX
         };
-        let opened = match batch.iter_records(bytes_max) {
+        let decoded = match batch.iter_records(bytes_max) {
             // Return the earlier records first. The next call starts at this batch with the full
             // budget.
             Err(_) if !records.is_empty() => return Ok(Some(header.base_offset.get())),
@@ -188,23 +188,23 @@ impl Reading {
                     limit: max,
                 });
             }
-            opened => opened.map_err(|error| self.unreadable(error))?,
+            decoded => decoded.map_err(|error| self.unreadable(error))?,
         };
         if is_compressed {
-            room.bytes -= opened.decoded_bytes();
+            budget.bytes -= decoded.decoded_bytes();
         }
         let wanted = self.position..self.until.unwrap_or(u64::MAX);
-        for stored in opened {
+        for stored in decoded {
             let stored = stored.map_err(|error| self.unreadable(error))?;
             let offset = stored.offset.get();
             if !wanted.contains(&offset) {
                 continue;
             }
             let size = 1 + stored.record.headers.len();
-            if size > room.records && !records.is_empty() {
+            if size > budget.records && !records.is_empty() {
                 return Ok(Some(offset));
             }
-            room.records = room.records.saturating_sub(size);
+            budget.records = budget.records.saturating_sub(size);
             let topic = Arc::clone(&self.topic);
             records.push(ConsumerRecord::new(
                 topic,
@@ -235,7 +235,7 @@ impl Reading {
         }
     }
 
-    pub(super) fn data_loss(&self, damage: Damage) -> Error {
+    pub(super) fn data_loss(&self, damage: DamagedRange) -> Error {
         Error::DataLoss {
             topic: self.topic.to_string(),
             partition: self.partition,
@@ -270,16 +270,16 @@ mod tests {
             .clone()
     }
 
-    fn reading(position: u64, until: Option<u64>) -> Reading {
-        Reading {
+    fn new_cursor(position: u64, until: Option<u64>) -> PartitionCursor {
+        PartitionCursor {
             until,
-            ..Reading::new("t".into(), "default/t".into(), 0, position)
+            ..PartitionCursor::new("t".into(), "default/t".into(), 0, position)
         }
     }
 
     fn check(position: u64, until: Option<u64>, offsets: &[u64]) {
         let bytes = [batch(10, 3), batch(13, 3)].concat().into();
-        let records = reading(position, until)
+        let records = new_cursor(position, until)
             .new_records(bytes, 0)
             .expect("all is well-formed")
             .records;
@@ -314,18 +314,21 @@ mod tests {
         let bytes = builder.build().expect("it is not empty").bytes().clone();
         // A single record is returned even if it exceeds the limit.
         for (position, next_offset) in [(0, Some(1)), (1, None)] {
-            let opened = reading(position, None).new_records(bytes.clone(), 0);
-            let opened = opened.expect("all is well-formed");
-            assert_eq!((opened.records.len(), opened.next_offset), (1, next_offset));
+            let decoded = new_cursor(position, None).new_records(bytes.clone(), 0);
+            let decoded = decoded.expect("all is well-formed");
+            assert_eq!(
+                (decoded.records.len(), decoded.next_offset),
+                (1, next_offset)
+            );
         }
     }
 
     #[test]
-    fn a_cut_batch_is_an_error_and_not_a_gap() {
-        let whole = batch(0, 3);
-        let cut = whole.slice(..whole.len() - 1);
-        let error = reading(0, None)
-            .new_records(cut, 0)
+    fn truncated_batch_is_an_error_and_not_a_gap() {
+        let complete = batch(0, 3);
+        let truncated = complete.slice(..complete.len() - 1);
+        let error = new_cursor(0, None)
+            .new_records(truncated, 0)
             .expect_err("the batch is truncated");
         assert!(matches!(error, Error::Unreadable { .. }), "{error:?}");
     }
@@ -335,7 +338,7 @@ mod tests {
         let mut bytes = batch(0, 3).to_vec();
         let last = bytes.len() - 1;
         bytes[last] ^= 1;
-        let error = reading(0, None)
+        let error = new_cursor(0, None)
             .new_records(bytes.into(), 0)
             .expect_err("the checksum differs");
         assert!(matches!(error, Error::Unreadable { .. }), "{error:?}");
@@ -343,11 +346,11 @@ mod tests {
 
     #[test]
     fn the_position_never_goes_back_nor_past_the_end() {
-        let mut reading = reading(5, Some(8));
-        reading.advance(3);
-        assert_eq!(reading.position, 5);
-        reading.advance(20);
-        assert_eq!(reading.position, 8);
-        assert!(reading.is_at_end());
+        let mut cursor = new_cursor(5, Some(8));
+        cursor.advance(3);
+        assert_eq!(cursor.position, 5);
+        cursor.advance(20);
+        assert_eq!(cursor.position, 8);
+        assert!(cursor.is_at_end());
     }
 }

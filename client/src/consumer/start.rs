@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::partition::Reading;
+use super::partition::PartitionCursor;
 use crate::admin::Admin;
 use crate::brokers::{Leader, leaders};
 use crate::error::Error;
@@ -29,28 +29,28 @@ pub(super) struct Topic {
 /// Looks up a topic's partitions and leaders.
 pub(super) async fn topic(admin: &Admin, name: &str) -> Result<Topic, Error> {
     let metadata = admin.metadata(&[name]).await?;
-    let Some(found) = metadata.topics.first() else {
+    let Some(entry) = metadata.topics.first() else {
         return Err(Error::NoSuchTopic {
             topic: name.to_owned(),
         });
     };
     Ok(Topic {
         name: name.into(),
-        full_name: found.name.as_str().into(),
-        id: found.topic_id.as_str().into(),
-        partitions: u32::try_from(found.partitions.len()).unwrap_or(u32::MAX),
-        leaders: leaders(&metadata.brokers, found),
+        full_name: entry.name.as_str().into(),
+        id: entry.topic_id.as_str().into(),
+        partitions: u32::try_from(entry.partitions.len()).unwrap_or(u32::MAX),
+        leaders: leaders(&metadata.brokers, entry),
     })
 }
 
 /// Creates cursors for a topic's partitions at their start positions. With `until_latest`, each
 /// ends at the current high watermark.
-pub(super) async fn readings(
+pub(super) async fn create_cursors(
     admin: &Admin,
     topic: &Topic,
     starts: &BTreeMap<u32, Position>,
     until_latest: bool,
-) -> Result<Vec<Reading>, Error> {
+) -> Result<Vec<PartitionCursor>, Error> {
     if let Some((partition, _)) = starts.range(topic.partitions..).next() {
         return Err(Error::NoSuchPartition {
             topic: topic.name.to_string(),
@@ -58,15 +58,15 @@ pub(super) async fn readings(
             partitions: topic.partitions,
         });
     }
-    let questions: Vec<_> = starts
+    let queries: Vec<_> = starts
         .iter()
         .map(|(it, position)| (*it, *position))
         .collect();
-    let positions = offsets(admin, &topic.name, &questions).await?;
+    let positions = offsets(admin, &topic.name, &queries).await?;
     let ends = match until_latest {
         true => {
-            let questions: Vec<_> = starts.keys().map(|it| (*it, Position::Latest)).collect();
-            offsets(admin, &topic.name, &questions)
+            let queries: Vec<_> = starts.keys().map(|it| (*it, Position::Latest)).collect();
+            offsets(admin, &topic.name, &queries)
                 .await?
                 .into_iter()
                 .map(Some)
@@ -74,8 +74,8 @@ pub(super) async fn readings(
         }
         false => vec![None; positions.len()],
     };
-    let places = starts.keys().zip(positions).zip(ends);
-    let readings = places.map(|((partition, position), until)| Reading {
+    let ranges = starts.keys().zip(positions).zip(ends);
+    let cursors = ranges.map(|((partition, position), until)| PartitionCursor {
         topic: Arc::clone(&topic.name),
         full_name: Arc::clone(&topic.full_name),
         topic_id: Arc::clone(&topic.id),
@@ -86,18 +86,21 @@ pub(super) async fn readings(
         log_start_offset: None,
         high_watermark: None,
         stopped: None,
-        left_out: false,
+        is_excluded: false,
     });
-    Ok(readings.collect())
+    Ok(cursors.collect())
 }
 
 /// Log start offset and high watermark of partitions of one topic.
-pub(super) async fn bounds(admin: &Admin, readings: &[Reading]) -> Result<Vec<(u64, u64)>, Error> {
-    let [first, ..] = readings else {
+pub(super) async fn bounds(
+    admin: &Admin,
+    cursors: &[PartitionCursor],
+) -> Result<Vec<(u64, u64)>, Error> {
+    let [first, ..] = cursors else {
         return Ok(Vec::new());
     };
     let all = |position| {
-        readings
+        cursors
             .iter()
             .map(move |it| (it.partition, position))
             .collect::<Vec<_>>()
@@ -112,35 +115,35 @@ pub(super) async fn bounds(admin: &Admin, readings: &[Reading]) -> Result<Vec<(u
 async fn offsets(
     admin: &Admin,
     topic: &str,
-    questions: &[(u32, Position)],
+    queries: &[(u32, Position)],
 ) -> Result<Vec<u64>, Error> {
-    let to_ask: Vec<_> = questions
+    let unresolved: Vec<_> = queries
         .iter()
         .copied()
         .filter(|(_, position)| !matches!(position, Position::Offset(_)))
         .collect();
-    let answers = match to_ask.is_empty() {
+    let responses = match unresolved.is_empty() {
         true => Vec::new(),
-        false => admin.list_offsets(topic, &to_ask).await?,
+        false => admin.list_offsets(topic, &unresolved).await?,
     };
-    let mut answers = answers.into_iter();
+    let mut responses = responses.into_iter();
     let mut offset_of = |position: &Position| match position {
         Position::Offset(offset) => Ok(*offset),
-        _ => answers
+        _ => responses
             .next()
             .ok_or_else(|| Error::protocol("the response does not have one entry for each request"))
             .and_then(offset),
     };
-    questions
+    queries
         .iter()
         .map(|(_, position)| offset_of(position))
         .collect()
 }
 
-fn offset(answer: PartitionOffset) -> Result<u64, Error> {
-    match answer.error {
+fn offset(response: PartitionOffset) -> Result<u64, Error> {
+    match response.error {
         Some(error) => Err(error.into()),
-        None => u64::try_from(answer.offset)
+        None => u64::try_from(response.offset)
             .map_err(|_| Error::protocol("ListOffsets returned a negative offset")),
     }
 }

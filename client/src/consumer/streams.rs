@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use futures::future::select_all;
 use headwater_proto::v1;
 
-use super::partition::Reading;
+use super::partition::PartitionCursor;
 use super::subscription::{Event, Settings, Subscription};
 use crate::brokers::Leader;
 use crate::error::Error;
@@ -17,9 +17,9 @@ pub(super) struct Streams {
     /// Polled round-robin: the stream that yielded last is at the end.
     streams: Vec<Subscription>,
     /// Whether `streams` matches the current set of leaders.
-    is_planned: bool,
+    is_reconciled: bool,
     /// A response that was only partly decoded.
-    again: Option<v1::PartitionData>,
+    leftover: Option<v1::PartitionData>,
 }
 
 impl Streams {
@@ -27,16 +27,16 @@ impl Streams {
         Streams {
             settings,
             streams: Vec::new(),
-            is_planned: false,
-            again: None,
+            is_reconciled: false,
+            leftover: None,
         }
     }
 
     /// Closes all streams. They reopen immediately at the current positions.
     pub(super) fn restart(&mut self) {
         self.streams.iter_mut().for_each(Subscription::restart);
-        self.again = None;
-        self.is_planned = false;
+        self.leftover = None;
+        self.is_reconciled = false;
     }
 
     /// Restarts one leader's stream, so that it picks up another partition.
@@ -45,25 +45,25 @@ impl Streams {
         streams
             .filter(|stream| stream.leader() == leader)
             .for_each(Subscription::restart);
-        self.is_planned = false;
+        self.is_reconciled = false;
     }
 
     /// Queues a response to be returned again before any other event.
-    pub(super) fn bring_again(&mut self, data: v1::PartitionData) {
-        self.again = Some(data);
+    pub(super) fn push_back(&mut self, data: v1::PartitionData) {
+        self.leftover = Some(data);
     }
 
     /// Closes the stream that yielded last, after a failure. It reopens after a backoff.
     pub(super) fn end(&mut self, error: &Error) {
-        self.is_planned = false;
+        self.is_reconciled = false;
         if let Some(last) = self.streams.last_mut() {
             last.end(Some(error));
         }
     }
 
     /// Reopens the streams without backoff, because they no longer include the failed partition.
-    pub(super) fn skip_pause(&mut self) {
-        self.streams.iter_mut().for_each(Subscription::skip_pause);
+    pub(super) fn skip_backoff(&mut self) {
+        self.streams.iter_mut().for_each(Subscription::skip_backoff);
     }
 
     /// Returns the next event, or `None` if a stream has ended and must be reopened. Cancel-safe.
@@ -71,34 +71,37 @@ impl Streams {
     /// # Errors
     ///
     /// Returns the error that ended a stream. The next call reopens it.
-    pub(super) async fn next(&mut self, readings: &[Reading]) -> Result<Option<Event>, Error> {
-        if let Some(data) = self.again.take() {
+    pub(super) async fn next(
+        &mut self,
+        cursors: &[PartitionCursor],
+    ) -> Result<Option<Event>, Error> {
+        if let Some(data) = self.leftover.take() {
             return Ok(Some(Event::Data(Box::new(data))));
         }
-        if !self.is_planned {
-            self.plan(readings);
+        if !self.is_reconciled {
+            self.reconcile(cursors);
         }
         let (event, index) = match self.streams.as_mut_slice() {
-            [only] => (only.next(readings).await, 0),
+            [only] => (only.next(cursors).await, 0),
             streams => {
-                let nexts = streams.iter_mut().map(|it| Box::pin(it.next(readings)));
+                let nexts = streams.iter_mut().map(|it| Box::pin(it.next(cursors)));
                 let (event, index, _) = select_all(nexts).await;
                 (event, index)
             }
         };
         self.streams.rotate_left(index + 1);
-        self.is_planned = matches!(event, Ok(Some(_)));
+        self.is_reconciled = matches!(event, Ok(Some(_)));
         event
     }
 
-    fn plan(&mut self, readings: &[Reading]) {
-        let asked_for = readings.iter().filter(|reading| reading.is_asked_for());
-        let mut leaders: BTreeSet<_> = asked_for.map(|reading| &reading.leader).collect();
+    fn reconcile(&mut self, cursors: &[PartitionCursor]) {
+        let subscribed = cursors.iter().filter(|cursor| cursor.is_subscribed());
+        let mut leaders: BTreeSet<_> = subscribed.map(|cursor| &cursor.leader).collect();
         self.streams
             .retain(|stream| leaders.remove(stream.leader()));
         let new = leaders.into_iter().cloned();
         let new = new.map(|leader| Subscription::new(self.settings.clone(), leader));
         self.streams.extend(new);
-        self.is_planned = true;
+        self.is_reconciled = true;
     }
 }

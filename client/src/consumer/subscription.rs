@@ -8,7 +8,7 @@ use headwater_proto::v1;
 use headwater_proto::v1::subscribe_response::Message;
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
-use super::partition::Reading;
+use super::partition::PartitionCursor;
 use crate::admin::Admin;
 use crate::backoff::Backoff;
 use crate::brokers::{Brokers, Leader, leaders};
@@ -58,30 +58,30 @@ pub(super) struct Settings {
 pub(super) struct Subscription {
     settings: Settings,
     leader: Leader,
-    stream: Option<(Transport, Answers)>,
+    stream: Option<(Transport, ResponseStream)>,
     /// The stream being opened. It is a task so that it survives the cancellation of the caller's
     /// future.
-    opening: Option<Task<Result<Opened, Error>>>,
+    opening: Option<Task<Result<OpenOutcome, Error>>>,
     backoff: Backoff,
     /// The earliest time to open the next stream. It is a deadline so that the backoff survives
     /// cancellation.
     open_at: Instant,
     /// The deadline for the next message, which also applies while other streams deliver data.
-    silent_at: Instant,
+    response_deadline: Instant,
     /// The time to look up the leaders if the stream stays silent.
-    doubt_at: Instant,
+    leader_check_at: Instant,
     /// The pending leader lookup. A task for the same reason as `opening`.
-    doubt: Option<Task<Result<Option<Metadata>, Error>>>,
+    leader_check: Option<Task<Result<Option<Metadata>, Error>>>,
     /// The broker is unreachable or no longer the leader, so the leaders must be looked up.
-    is_lost: bool,
+    needs_leader_lookup: bool,
 }
 
-type Answers = Receiving<v1::SubscribeResponse>;
+type ResponseStream = Receiving<v1::SubscribeResponse>;
 
 /// The result of opening a stream.
 #[derive(Debug)]
-enum Opened {
-    Stream(Transport, Answers),
+enum OpenOutcome {
+    Stream(Transport, ResponseStream),
     /// No stream was opened, because the leaders have changed.
     Leaders(Metadata),
 }
@@ -96,10 +96,10 @@ impl Subscription {
             stream: None,
             opening: None,
             open_at: now,
-            silent_at: now,
-            doubt_at: now,
-            doubt: None,
-            is_lost: false,
+            response_deadline: now,
+            leader_check_at: now,
+            leader_check: None,
+            needs_leader_lookup: false,
         }
     }
 
@@ -116,22 +116,22 @@ impl Subscription {
     /// Closes the stream, possibly after a failure. It reopens after a backoff.
     pub(super) fn end(&mut self, error: Option<&Error>) {
         self.stream = None;
-        let mut pause = self.backoff.next_pause();
+        let mut delay = self.backoff.next_delay();
         let is_gone = |error: &Error| {
             error
                 .broker()
                 .is_none_or(|broker| broker.reason == "NOT_LEADER")
         };
-        let may_move = self.leader.is_some() || self.settings.brokers.are_several();
-        self.is_lost = may_move && error.is_some_and(is_gone);
-        if self.is_lost {
-            pause = pause.min(limits::LEADER_PAUSE);
+        let may_move = self.leader.is_some() || self.settings.brokers.has_multiple();
+        self.needs_leader_lookup = may_move && error.is_some_and(is_gone);
+        if self.needs_leader_lookup {
+            delay = delay.min(limits::LEADER_LOOKUP_INTERVAL);
         }
-        self.open_at = Instant::now() + pause;
+        self.open_at = Instant::now() + delay;
     }
 
     /// Reopens the stream without backoff, because it no longer includes the failed partition.
-    pub(super) fn skip_pause(&mut self) {
+    pub(super) fn skip_backoff(&mut self) {
         self.open_at = Instant::now();
     }
 
@@ -140,48 +140,53 @@ impl Subscription {
     /// # Errors
     ///
     /// Returns the error that ended the stream. The next call reopens it.
-    pub(super) async fn next(&mut self, readings: &[Reading]) -> Result<Option<Event>, Error> {
-        let event = self.try_next(readings).await;
+    pub(super) async fn next(
+        &mut self,
+        cursors: &[PartitionCursor],
+    ) -> Result<Option<Event>, Error> {
+        let event = self.try_next(cursors).await;
         if let Err(error) = &event {
             self.end(Some(error));
         }
         event
     }
 
-    async fn try_next(&mut self, readings: &[Reading]) -> Result<Option<Event>, Error> {
+    async fn try_next(&mut self, cursors: &[PartitionCursor]) -> Result<Option<Event>, Error> {
         if self.stream.is_none() {
-            match self.open(readings).await? {
-                Opened::Stream(transport, answers) => self.stream = Some((transport, answers)),
-                Opened::Leaders(metadata) => {
-                    self.is_lost = false;
+            match self.open(cursors).await? {
+                OpenOutcome::Stream(transport, responses) => {
+                    self.stream = Some((transport, responses))
+                }
+                OpenOutcome::Leaders(metadata) => {
+                    self.needs_leader_lookup = false;
                     return Ok(Some(Event::Leaders(Box::new(metadata))));
                 }
             }
-            self.heard();
+            self.reset_deadlines();
         }
         if self.leader.is_none() {
-            self.silent_at = Instant::now() + self.settings.request_timeout;
+            self.response_deadline = Instant::now() + self.settings.request_timeout;
         }
         let message = loop {
-            let (transport, answers) = self.stream.as_mut().expect("it was opened above");
+            let (transport, responses) = self.stream.as_mut().expect("it was opened above");
             let brokers = &self.settings.brokers;
-            let may_doubt = self.doubt.is_none() && brokers.are_several();
+            let may_check_leader = self.leader_check.is_none() && brokers.has_multiple();
             tokio::select! {
                 biased;
-                () = brokers.shortcut(transport, self.leader.as_deref()) => {
+                () = brokers.direct_route_ready(transport, self.leader.as_deref()) => {
                     self.restart();
                     return Ok(None);
                 }
-                answer = timeout_at(self.silent_at, answers.message()) => match answer {
-                    Ok(answer) => break answer.map_err(|status| transport.error(status))?,
+                response = timeout_at(self.response_deadline, responses.message()) => match response {
+                    Ok(response) => break response.map_err(|status| transport.error(status))?,
                     Err(_elapsed) => return Err(transport.timeout()),
                 },
-                () = sleep_until(self.doubt_at), if may_doubt => {
-                    self.doubt = Some(Task::spawn(self.search(&self.request(readings))));
+                () = sleep_until(self.leader_check_at), if may_check_leader => {
+                    self.leader_check = Some(Task::spawn(self.find_new_leaders(&self.request(cursors))));
                 }
-                moved = optional(&mut self.doubt) => {
-                    self.doubt = None;
-                    self.doubt_at = Instant::now() + limits::BROKER_SILENCE;
+                moved = optional(&mut self.leader_check) => {
+                    self.leader_check = None;
+                    self.leader_check_at = Instant::now() + limits::METADATA_HEDGE_DELAY;
                     if let Some(Ok(Some(metadata))) = moved {
                         return Ok(Some(Event::Leaders(Box::new(metadata))));
                     }
@@ -192,10 +197,10 @@ impl Subscription {
             // This heartbeat does not prove that the broker still leads, so keep the leader lookup
             // due.
             Some(Message::Heartbeat(heartbeat)) if heartbeat.quorum_lost => {
-                self.silent_at = Instant::now() + self.settings.request_timeout;
-                self.doubt_at = Instant::now();
+                self.response_deadline = Instant::now() + self.settings.request_timeout;
+                self.leader_check_at = Instant::now();
             }
-            _ => self.heard(),
+            _ => self.reset_deadlines(),
         }
         let Some(message) = message else {
             self.end(None);
@@ -208,8 +213,8 @@ impl Subscription {
             Some(Message::Draining(draining)) => {
                 tracing::info!("the broker is shutting down; reconnecting");
                 self.stream = None;
-                let pause_ms = u64::try_from(draining.reconnect_after_ms).unwrap_or(0);
-                self.open_at = Instant::now() + Duration::from_millis(pause_ms);
+                let delay_ms = u64::try_from(draining.reconnect_after_ms).unwrap_or(0);
+                self.open_at = Instant::now() + Duration::from_millis(delay_ms);
                 Ok(None)
             }
             None => Err(Error::protocol("a subscription holds an empty message")),
@@ -217,24 +222,26 @@ impl Subscription {
     }
 
     /// Resets both deadlines after any message. Heartbeats arrive sooner than either.
-    fn heard(&mut self) {
+    fn reset_deadlines(&mut self) {
         let now = Instant::now();
-        self.silent_at = now + self.settings.request_timeout;
-        self.doubt_at = now + limits::LEADER_SILENCE;
-        self.doubt = None;
+        self.response_deadline = now + self.settings.request_timeout;
+        self.leader_check_at = now + limits::LEADER_SUSPECT_AFTER;
+        self.leader_check = None;
     }
 
-    async fn open(&mut self, readings: &[Reading]) -> Result<Opened, Error> {
+    async fn open(&mut self, cursors: &[PartitionCursor]) -> Result<OpenOutcome, Error> {
         if self.opening.is_none() {
             sleep_until(self.open_at).await;
-            let request = self.request(readings);
-            let search = self.is_lost.then(|| self.search(&request));
+            let request = self.request(cursors);
+            let lookup = self
+                .needs_leader_lookup
+                .then(|| self.find_new_leaders(&request));
             let (brokers, leader) = (self.settings.brokers.clone(), self.leader.clone());
             self.opening = Some(Task::spawn(async move {
-                if let Some(search) = search
-                    && let Some(metadata) = search.await?
+                if let Some(lookup) = lookup
+                    && let Some(metadata) = lookup.await?
                 {
-                    return Ok(Opened::Leaders(metadata));
+                    return Ok(OpenOutcome::Leaders(metadata));
                 }
                 subscribe(&brokers, leader.as_deref(), request).await
             }));
@@ -247,7 +254,7 @@ impl Subscription {
 
     /// Looks up the leaders of a request's partitions. Returns the metadata if any has a different
     /// leader.
-    fn search(
+    fn find_new_leaders(
         &self,
         request: &v1::SubscribeRequest,
     ) -> impl Future<Output = Result<Option<Metadata>, Error>> + Send + 'static {
@@ -258,36 +265,36 @@ impl Subscription {
             let metadata = admin.metadata(&topics).await?;
             let is_moved = metadata.topics.iter().any(|topic| {
                 let leaders = leaders(&metadata.brokers, topic);
-                let asked = subscriptions.iter().filter(|it| it.topic == topic.name);
-                let mut partitions = asked.flat_map(|it| &it.partitions);
+                let requested = subscriptions.iter().filter(|it| it.topic == topic.name);
+                let mut partitions = requested.flat_map(|it| &it.partitions);
                 partitions.any(|it| leaders.get(it.partition as usize) != Some(&leader))
             });
             Ok(is_moved.then_some(metadata))
         }
     }
 
-    fn request(&self, readings: &[Reading]) -> v1::SubscribeRequest {
+    fn request(&self, cursors: &[PartitionCursor]) -> v1::SubscribeRequest {
         let mut subscriptions: Vec<v1::Subscription> = Vec::new();
-        let is_asked = |it: &&Reading| it.is_asked_for() && it.leader == self.leader;
-        for reading in readings.iter().filter(is_asked) {
-            let offset = v1::position::Position::Offset(wire_offset(reading.position));
-            let place = v1::PartitionPosition {
-                partition: partition_number(reading.partition),
+        let is_included = |it: &&PartitionCursor| it.is_subscribed() && it.leader == self.leader;
+        for cursor in cursors.iter().filter(is_included) {
+            let offset = v1::position::Position::Offset(wire_offset(cursor.position));
+            let start = v1::PartitionPosition {
+                partition: partition_number(cursor.partition),
                 position: Some(v1::Position {
                     position: Some(offset),
                 }),
             };
             match subscriptions.last_mut() {
-                Some(last) if *last.topic == *reading.full_name => last.partitions.push(place),
+                Some(last) if *last.topic == *cursor.full_name => last.partitions.push(start),
                 _ => subscriptions.push(v1::Subscription {
-                    topic: reading.full_name.to_string(),
-                    topic_id: reading.topic_id.to_string(),
+                    topic: cursor.full_name.to_string(),
+                    topic_id: cursor.topic_id.to_string(),
                     start: None,
-                    partitions: vec![place],
+                    partitions: vec![start],
                 }),
             }
         }
-        let heartbeat_max = match self.settings.brokers.are_several() {
+        let heartbeat_max = match self.settings.brokers.has_multiple() {
             true => HEARTBEAT_IN_CLUSTER_MAX,
             false => HEARTBEAT_MAX,
         };
@@ -308,17 +315,17 @@ async fn subscribe(
     brokers: &Brokers,
     leader: Option<&str>,
     request: v1::SubscribeRequest,
-) -> Result<Opened, Error> {
-    let transport = brokers.reach(leader).await;
+) -> Result<OpenOutcome, Error> {
+    let transport = brokers.leader_transport(leader).await;
     let request = futures::stream::iter([request]);
     let opening = transport.opening(transport.stream(SUBSCRIBE, request));
     // Wait for an unresponsive leader no longer than a failover takes.
-    let answers = match leader {
-        None if !brokers.are_several() => opening.await?,
-        _ => match timeout(limits::LEADER_SILENCE, opening).await {
+    let responses = match leader {
+        None if !brokers.has_multiple() => opening.await?,
+        _ => match timeout(limits::LEADER_SUSPECT_AFTER, opening).await {
             Ok(opened) => opened?,
             Err(_elapsed) => return Err(transport.timeout()),
         },
     };
-    Ok(Opened::Stream(transport, answers))
+    Ok(OpenOutcome::Stream(transport, responses))
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use headwater_proto::v1;
 
 use super::GroupConsumer;
-use super::member::{Limits, Member};
+use super::member::{Member, MemberSettings};
 use super::task::Shared;
 use crate::client::Client;
 use crate::error::Error;
@@ -20,7 +20,7 @@ use crate::record::Position;
 pub struct GroupBuilder {
     client: Client,
     open: v1::ConsumeOpen,
-    limits: Limits,
+    settings: MemberSettings,
 }
 
 impl GroupBuilder {
@@ -39,7 +39,7 @@ impl GroupBuilder {
                 ..v1::ConsumeOpen::default()
             },
             client,
-            limits: Limits {
+            settings: MemberSettings {
                 auto_commit: Some(Duration::from_secs(5)),
                 processing_max: Duration::from_secs(300),
                 decoded_bytes_max: limits::DECODED_BYTES_DEFAULT,
@@ -101,7 +101,7 @@ impl GroupBuilder {
     ///
     /// Default: 5 s.
     pub fn auto_commit(mut self, interval: Option<Duration>) -> GroupBuilder {
-        self.limits.auto_commit = interval;
+        self.settings.auto_commit = interval;
         self
     }
 
@@ -110,7 +110,7 @@ impl GroupBuilder {
     ///
     /// Default: 5 min.
     pub fn processing_max(mut self, time: Duration) -> GroupBuilder {
-        self.limits.processing_max = time;
+        self.settings.processing_max = time;
         self
     }
 
@@ -127,7 +127,7 @@ impl GroupBuilder {
     ///
     /// Default: 64 MiB, the size of the largest batch that a broker stores.
     pub fn decoded_bytes_max(mut self, bytes: usize) -> GroupBuilder {
-        self.limits.decoded_bytes_max = bytes;
+        self.settings.decoded_bytes_max = bytes;
         self
     }
 
@@ -137,14 +137,14 @@ impl GroupBuilder {
     ///
     /// Fails if the broker rejects the member or is unreachable.
     pub async fn build(self) -> Result<GroupConsumer, Error> {
-        let member = Member::new(self.open, self.limits);
-        let decoded_bytes_max = self.limits.decoded_bytes_max;
+        let member = Member::new(self.open, self.settings);
+        let decoded_bytes_max = self.settings.decoded_bytes_max;
         let shared = Shared::start(member, self.client.clone(), decoded_bytes_max);
         let consumer = GroupConsumer { shared };
         let admin = self.client.admin();
         // Discover the other brokers, so that the coordinator can be found again if this one fails.
         let (joined, _cluster, _brokers) = tokio::join!(
-            consumer.shared.wait(|member| member.joined()),
+            consumer.shared.wait(|member| member.poll_join()),
             admin.cluster(),
             admin.brokers()
         );

@@ -1,10 +1,10 @@
 //! The consumer for consumer groups.
 
 mod config;
-mod elsewhere;
 mod member;
 mod partition;
 mod reader;
+mod remote;
 mod task;
 #[cfg(test)]
 mod tests;
@@ -109,7 +109,7 @@ impl GroupConsumer {
     ///
     /// The same as for [`next_batch`](GroupConsumer::next_batch).
     pub async fn next_event(&mut self) -> Result<GroupEvent, Error> {
-        self.shared.change(|member| member.processed());
+        self.shared.update(|member| member.finish_current());
         self.shared.wait(|member| member.next()).await
     }
 
@@ -123,7 +123,7 @@ impl GroupConsumer {
             partition: record.partition,
         };
         self.shared
-            .change(|member| member.mark(&partition, record.offset + 1));
+            .update(|member| member.mark(&partition, record.offset + 1));
     }
 
     /// Commits the offsets of all records returned so far, including the last batch, and waits
@@ -134,11 +134,11 @@ impl GroupConsumer {
     /// Fails if the broker rejects the commit, for example because another member has taken over a
     /// partition.
     pub async fn commit(&mut self) -> Result<(), Error> {
-        self.shared.change(|member| {
-            member.processed();
+        self.shared.update(|member| {
+            member.finish_current();
             member.begin_commit();
         });
-        self.shared.wait(|member| member.committed()).await
+        self.shared.wait(|member| member.poll_commit()).await
     }
 
     /// Moves one of this member's partitions to a new position.
@@ -157,10 +157,12 @@ impl GroupConsumer {
             topic: topic.into(),
             partition,
         };
-        let sought = partition.clone();
+        let target = partition.clone();
         self.shared
-            .change(|member| member.begin_seek(sought, position));
-        self.shared.wait(|member| member.sought(&partition)).await
+            .update(|member| member.begin_seek(target, position));
+        self.shared
+            .wait(|member| member.poll_seek(&partition))
+            .await
     }
 
     /// Pauses the given partitions and resumes all others. Paused partitions stay assigned to this
@@ -168,17 +170,17 @@ impl GroupConsumer {
     ///
     /// Pass an empty list to resume all partitions.
     pub fn pause(&mut self, partitions: Vec<GroupPartition>) {
-        self.shared.change(|member| member.pause(partitions));
+        self.shared.update(|member| member.pause(partitions));
     }
 
     /// Returns the partitions that are assigned to this member.
     pub fn partitions(&self) -> Vec<GroupPartition> {
-        self.shared.look(|member| member.reads())
+        self.shared.read(|member| member.assignment())
     }
 
     /// Returns this member's id, as shown by `headwater group describe`.
     pub fn member_id(&self) -> String {
-        self.shared.look(|member| member.id().to_owned())
+        self.shared.read(|member| member.id().to_owned())
     }
 
     /// Commits the processed offsets, including the last batch, and leaves the group, so that other
@@ -192,16 +194,16 @@ impl GroupConsumer {
     /// Fails if the broker cannot be notified. Other members then take over after this member's
     /// session timeout.
     pub async fn close(self) -> Result<(), Error> {
-        self.shared.change(|member| {
-            member.processed();
+        self.shared.update(|member| {
+            member.finish_current();
             member.leave();
         });
-        self.shared.wait(|member| member.left()).await
+        self.shared.wait(|member| member.poll_leave()).await
     }
 }
 
 impl Drop for GroupConsumer {
     fn drop(&mut self) {
-        self.shared.change(|member| member.leave());
+        self.shared.update(|member| member.leave());
     }
 }

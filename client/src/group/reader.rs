@@ -15,29 +15,29 @@ use crate::task::Task;
 
 /// A command for the reader.
 #[derive(Debug)]
-pub(super) enum Order {
+pub(super) enum ReaderCommand {
     /// Starts reading a partition at a position. Its results carry the command's id.
     Read {
-        number: u64,
+        id: u64,
         partition: GroupPartition,
         position: Position,
     },
     /// Stops reading a partition.
-    Leave(GroupPartition),
+    Stop(GroupPartition),
 }
 
 /// A result of a `Read` command.
 #[derive(Debug)]
-pub(super) struct Arrival {
-    pub(super) number: u64,
+pub(super) struct ReadResult {
+    pub(super) command_id: u64,
     pub(super) partition: GroupPartition,
-    pub(super) what: What,
+    pub(super) event: ReadEvent,
 }
 
 #[derive(Debug)]
-pub(super) enum What {
+pub(super) enum ReadEvent {
     /// The start position was resolved to this offset.
-    Began(u64),
+    Started(u64),
     Batch(ConsumerBatch),
     Failed(Error),
 }
@@ -52,8 +52,8 @@ pub(super) struct Reader {
 
 #[derive(Debug)]
 struct Running {
-    orders: mpsc::UnboundedSender<Order>,
-    arrivals: mpsc::Receiver<Arrival>,
+    commands: mpsc::UnboundedSender<ReaderCommand>,
+    results: mpsc::Receiver<ReadResult>,
     _task: Task<()>,
 }
 
@@ -67,17 +67,17 @@ impl Reader {
         }
     }
 
-    pub(super) fn order(&mut self, orders: Vec<Order>) -> Result<(), Error> {
-        if orders.is_empty() {
+    pub(super) fn submit(&mut self, commands: Vec<ReaderCommand>) -> Result<(), Error> {
+        if commands.is_empty() {
             return Ok(());
         }
         if self.running.is_none() {
             self.running = Some(self.start()?);
         }
         let running = self.running.as_ref().expect("it was started above");
-        for order in orders {
+        for command in commands {
             // The send cannot fail: the task runs until this handle is dropped.
-            drop(running.orders.send(order));
+            drop(running.commands.send(command));
         }
         Ok(())
     }
@@ -85,57 +85,57 @@ impl Reader {
     fn start(&self) -> Result<Running, Error> {
         let consumer = self.client.consumer();
         let consumer = consumer.decoded_bytes_max(self.decoded_bytes_max).empty()?;
-        let (orders, ordered) = mpsc::unbounded_channel();
-        let (arrived, arrivals) = mpsc::channel(1);
-        let work = Work {
+        let (commands, command_rx) = mpsc::unbounded_channel();
+        let (result_tx, results) = mpsc::channel(1);
+        let worker = Worker {
             consumer,
-            waiting: VecDeque::new(),
-            numbers: BTreeMap::new(),
-            arrived,
+            pending: VecDeque::new(),
+            command_ids: BTreeMap::new(),
+            result_tx,
         };
         Ok(Running {
-            orders,
-            arrivals,
-            _task: Task::spawn(work.run(ordered)),
+            commands,
+            results,
+            _task: Task::spawn(worker.run(command_rx)),
         })
     }
 
     /// Waits for the next result. Cancel-safe.
-    pub(super) async fn next(&mut self) -> Arrival {
-        let arrival = match &mut self.running {
-            Some(running) => running.arrivals.recv().await,
+    pub(super) async fn next(&mut self) -> ReadResult {
+        let result = match &mut self.running {
+            Some(running) => running.results.recv().await,
             None => None,
         };
-        match arrival {
-            Some(arrival) => arrival,
+        match result {
+            Some(result) => result,
             None => std::future::pending().await,
         }
     }
 }
 
-struct Work {
+struct Worker {
     consumer: Consumer,
     /// Commands not yet executed.
-    waiting: VecDeque<Order>,
+    pending: VecDeque<ReaderCommand>,
     /// The id of the command under which each partition is read.
-    numbers: BTreeMap<GroupPartition, u64>,
-    arrived: mpsc::Sender<Arrival>,
+    command_ids: BTreeMap<GroupPartition, u64>,
+    result_tx: mpsc::Sender<ReadResult>,
 }
 
-impl Work {
-    async fn run(mut self, mut orders: mpsc::UnboundedReceiver<Order>) {
+impl Worker {
+    async fn run(mut self, mut commands: mpsc::UnboundedReceiver<ReaderCommand>) {
         loop {
-            while let Ok(order) = orders.try_recv() {
-                self.waiting.push_back(order);
+            while let Ok(command) = commands.try_recv() {
+                self.pending.push_back(command);
             }
-            if let Some(order) = self.waiting.pop_front() {
-                self.carry_out(order).await;
+            if let Some(command) = self.pending.pop_front() {
+                self.execute(command).await;
                 continue;
             }
             let batch = tokio::select! {
-                order = orders.recv() => match order {
-                    Some(order) => {
-                        self.waiting.push_back(order);
+                command = commands.recv() => match command {
+                    Some(command) => {
+                        self.pending.push_back(command);
                         continue;
                     }
                     None => return,
@@ -145,53 +145,55 @@ impl Work {
             match batch {
                 Ok(Some(batch)) => {
                     let (topic, partition) = (batch.topic.clone(), batch.partition);
-                    self.tell(GroupPartition { topic, partition }, What::Batch(batch))
+                    self.send_result(GroupPartition { topic, partition }, ReadEvent::Batch(batch))
                         .await;
                 }
                 Ok(None) => {}
-                Err(error) => self.failed(error).await,
+                Err(error) => self.on_error(error).await,
             }
         }
     }
 
-    async fn carry_out(&mut self, order: Order) {
-        let (number, partition, position) = match order {
-            Order::Leave(partition) => {
-                self.numbers.remove(&partition);
-                self.consumer.forget(&partition.topic, partition.partition);
+    async fn execute(&mut self, command: ReaderCommand) {
+        let (command_id, partition, position) = match command {
+            ReaderCommand::Stop(partition) => {
+                self.command_ids.remove(&partition);
+                self.consumer
+                    .remove_partition(&partition.topic, partition.partition);
                 return;
             }
-            Order::Read {
-                number,
+            ReaderCommand::Read {
+                id: command_id,
                 partition,
                 position,
-            } => (number, partition, position),
+            } => (command_id, partition, position),
         };
         let GroupPartition {
             topic,
             partition: index,
         } = &partition;
-        self.numbers.insert(partition.clone(), number);
+        self.command_ids.insert(partition.clone(), command_id);
         match self.consumer.seek(topic, *index, position).await {
             Ok(()) => {
                 let offset = self.consumer.position(topic, *index).unwrap_or_default();
-                self.tell(partition, What::Began(offset)).await;
+                self.send_result(partition, ReadEvent::Started(offset))
+                    .await;
             }
             // The leader is changing or has just failed.
             Err(error) if error.is_transient() => {
                 tracing::debug!(%error, ?partition, "cannot start reading the partition yet");
-                self.waiting.push_back(Order::Read {
-                    number,
+                self.pending.push_back(ReaderCommand::Read {
+                    id: command_id,
                     partition,
                     position,
                 });
-                sleep(limits::LEADER_PAUSE).await;
+                sleep(limits::LEADER_LOOKUP_INTERVAL).await;
             }
-            Err(error) => self.tell(partition, What::Failed(error)).await,
+            Err(error) => self.send_result(partition, ReadEvent::Failed(error)).await,
         }
     }
 
-    async fn failed(&mut self, error: Error) {
+    async fn on_error(&mut self, error: Error) {
         if let Error::OffsetOutOfRange {
             topic,
             partition,
@@ -206,32 +208,35 @@ impl Work {
                 partition: *partition,
             };
             let offset = (*offset).clamp(*log_start_offset, *high_watermark);
-            if let Some(number) = self.numbers.get(&partition) {
-                self.waiting.push_back(Order::Read {
-                    number: *number,
+            if let Some(command_id) = self.command_ids.get(&partition) {
+                self.pending.push_back(ReaderCommand::Read {
+                    id: *command_id,
                     partition,
                     position: Position::Offset(offset),
                 });
             }
             return;
         }
-        if let Some((topic, partition)) = error.place() {
+        if let Some((topic, partition)) = error.topic_partition() {
             let topic = topic.into();
-            self.tell(GroupPartition { topic, partition }, What::Failed(error))
-                .await;
+            self.send_result(
+                GroupPartition { topic, partition },
+                ReadEvent::Failed(error),
+            )
+            .await;
         }
-        sleep(limits::LEADER_PAUSE).await;
+        sleep(limits::LEADER_LOOKUP_INTERVAL).await;
     }
 
-    async fn tell(&self, partition: GroupPartition, what: What) {
-        if let Some(number) = self.numbers.get(&partition) {
-            let arrival = Arrival {
-                number: *number,
+    async fn send_result(&self, partition: GroupPartition, event: ReadEvent) {
+        if let Some(command_id) = self.command_ids.get(&partition) {
+            let result = ReadResult {
+                command_id: *command_id,
                 partition,
-                what,
+                event,
             };
             // If the member is gone, this task is about to be dropped.
-            drop(self.arrived.send(arrival).await);
+            drop(self.result_tx.send(result).await);
         }
     }
 }

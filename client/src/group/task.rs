@@ -27,13 +27,13 @@ const CONSUME: &str = "/headwater.v1.ConsumerService/Consume";
 pub(super) struct Shared {
     member: Mutex<Member>,
     /// Wakes the task after the application has changed the state.
-    acted: Notify,
+    wake_task: Notify,
     /// Wakes the application after the task has changed the state.
-    heard: Notify,
+    wake_app: Notify,
 }
 
 /// The reason a stream ended without an error.
-enum Ended {
+enum StreamEnd {
     /// The member has left, permanently or until the application polls again.
     Left,
     /// The broker is shutting down. Reconnect after this delay.
@@ -45,37 +45,37 @@ impl Shared {
     pub(super) fn start(member: Member, client: Client, decoded_bytes_max: usize) -> Arc<Shared> {
         let shared = Arc::new(Shared {
             member: Mutex::new(member),
-            acted: Notify::new(),
-            heard: Notify::new(),
+            wake_task: Notify::new(),
+            wake_app: Notify::new(),
         });
         tokio::spawn(run(Arc::clone(&shared), client, decoded_bytes_max));
         shared
     }
 
     /// Mutates the member and wakes the task.
-    pub(super) fn change(&self, change: impl FnOnce(&mut Member)) {
-        change(&mut self.member.lock());
-        self.acted.notify_one();
+    pub(super) fn update(&self, update: impl FnOnce(&mut Member)) {
+        update(&mut self.member.lock());
+        self.wake_task.notify_one();
     }
 
     /// Reads the member's state.
-    pub(super) fn look<T>(&self, look: impl FnOnce(&Member) -> T) -> T {
-        look(&self.member.lock())
+    pub(super) fn read<T>(&self, read: impl FnOnce(&Member) -> T) -> T {
+        read(&self.member.lock())
     }
 
     /// Waits until `poll` returns a result.
     pub(super) async fn wait<T>(
         &self,
-        mut look: impl FnMut(&mut Member) -> Option<Result<T, Error>>,
+        mut poll: impl FnMut(&mut Member) -> Option<Result<T, Error>>,
     ) -> Result<T, Error> {
         loop {
-            let heard = self.heard.notified();
-            let seen = look(&mut self.member.lock());
-            if let Some(seen) = seen {
-                self.acted.notify_one();
-                return seen;
+            let notified = self.wake_app.notified();
+            let result = poll(&mut self.member.lock());
+            if let Some(result) = result {
+                self.wake_task.notify_one();
+                return result;
             }
-            heard.await;
+            notified.await;
         }
     }
 }
@@ -85,41 +85,41 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
     let mut backoff = Backoff::new(client.config());
     let mut coordinator: Leader = None;
     loop {
-        let (wants_stream, is_over) =
-            shared.look(|member| (member.wants_stream(), member.is_over()));
-        if is_over {
-            shared.heard.notify_waiters();
+        let (wants_stream, is_ended) =
+            shared.read(|member| (member.wants_stream(), member.is_ended()));
+        if is_ended {
+            shared.wake_app.notify_waiters();
             return;
         }
         if !wants_stream {
-            shared.acted.notified().await;
+            shared.wake_task.notified().await;
             continue;
         }
         let transport = match coordinator.as_deref() {
-            None => brokers.any().clone(),
-            coordinator => brokers.reach(coordinator).await,
+            None => brokers.bootstrap().clone(),
+            coordinator => brokers.leader_transport(coordinator).await,
         };
         let reader = Reader::new(client.clone(), decoded_bytes_max);
-        let pause = match stream(&shared, &transport, reader, &mut backoff).await {
-            Ok(Ended::Left) => Duration::ZERO,
-            Ok(Ended::Draining(pause)) => {
+        let delay = match stream(&shared, &transport, reader, &mut backoff).await {
+            Ok(StreamEnd::Left) => Duration::ZERO,
+            Ok(StreamEnd::Draining(delay)) => {
                 coordinator = None;
-                pause
+                delay
             }
             Err(error) => {
-                let named: Leader = error.leader().map(Arc::from);
-                let mut is_elsewhere = named.is_some() && named != coordinator;
-                if named.is_none() && error.reason() == "NOT_COORDINATOR" {
+                let leader_hint: Leader = error.leader().map(Arc::from);
+                let mut has_moved = leader_hint.is_some() && leader_hint != coordinator;
+                if leader_hint.is_none() && error.reason() == "NOT_COORDINATOR" {
                     // An isolated broker never learns of its successor.
-                    is_elsewhere = client.admin().leave_isolated_broker().await;
+                    has_moved = client.admin().leave_isolated_broker().await;
                     coordinator = None;
-                } else if named.is_some() || error.broker().is_none() {
-                    coordinator = named;
+                } else if leader_hint.is_some() || error.broker().is_none() {
+                    coordinator = leader_hint;
                 }
                 let mut member = shared.member.lock();
                 if error.reason() == "UNKNOWN_MEMBER" {
-                    member.lose(&error.to_string());
-                } else if is_elsewhere {
+                    member.lose_partitions(&error.to_string());
+                } else if has_moved {
                     tracing::debug!(?coordinator, "another broker coordinates the group");
                 } else if member.is_new() || member.is_leaving() || !error.is_transient() {
                     member.end(Some(error));
@@ -127,20 +127,20 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
                 } else {
                     tracing::info!(%error, "the group member's stream has ended; reconnecting");
                 }
-                backoff.next_pause()
+                backoff.next_delay()
             }
         };
         tokio::select! {
-            () = sleep(pause) => {}
-            () = left(&shared) => {}
+            () = sleep(delay) => {}
+            () = wait_for_leave(&shared) => {}
         }
     }
 }
 
 /// Waits until the application closes or drops the consumer.
-async fn left(shared: &Shared) {
-    while !shared.look(|member| member.is_leaving()) {
-        shared.acted.notified().await;
+async fn wait_for_leave(shared: &Shared) {
+    while !shared.read(|member| member.is_leaving()) {
+        shared.wake_task.notified().await;
     }
 }
 
@@ -150,56 +150,56 @@ async fn stream(
     transport: &Transport,
     mut reader: Reader,
     backoff: &mut Backoff,
-) -> Result<Ended, Error> {
-    let (say, said) = mpsc::unbounded_channel();
-    drop(say.send(shared.member.lock().begin()));
-    let requests = UnboundedReceiverStream::new(said);
+) -> Result<StreamEnd, Error> {
+    let (request_tx, request_rx) = mpsc::unbounded_channel();
+    drop(request_tx.send(shared.member.lock().open_request()));
+    let requests = UnboundedReceiverStream::new(request_rx);
     let opening = transport.opening(transport.stream(CONSUME, requests));
-    let mut answers: Receiving<v1::ConsumeResponse> = opening.await?;
+    let mut responses: Receiving<v1::ConsumeResponse> = opening.await?;
     // The broker sends a message every few seconds, so silence means that it is gone.
     let silence_max = transport.request_timeout();
-    let mut silent_at = Instant::now() + silence_max;
+    let mut response_deadline = Instant::now() + silence_max;
     loop {
-        let (look_at, has_room) = {
+        let (wake_at, can_accept) = {
             let mut member = shared.member.lock();
-            for request in member.say(Instant::now()) {
-                drop(say.send(request));
+            for request in member.take_requests(Instant::now()) {
+                drop(request_tx.send(request));
             }
-            reader.order(member.orders())?;
-            (member.next_look(), member.has_room())
+            reader.submit(member.take_commands())?;
+            (member.next_deadline(), member.can_accept_batch())
         };
-        shared.heard.notify_waiters();
+        shared.wake_app.notify_waiters();
         let message = tokio::select! {
-            answer = answers.message() => match answer.map_err(|status| transport.error(status))? {
-                Some(answer) => answer.message,
+            response = responses.message() => match response.map_err(|status| transport.error(status))? {
+                Some(response) => response.message,
                 None => {
                     let mut member = shared.member.lock();
                     if member.is_leaving() {
                         member.end(None);
                     }
-                    return Ok(Ended::Left);
+                    return Ok(StreamEnd::Left);
                 }
             },
-            () = shared.acted.notified() => continue,
-            arrival = reader.next(), if has_room => {
-                shared.member.lock().arrive(arrival);
+            () = shared.wake_task.notified() => continue,
+            result = reader.next(), if can_accept => {
+                shared.member.lock().on_remote_result(result);
                 continue;
             }
-            () = sleep_until(look_at.min(silent_at)) => {
-                if Instant::now() >= silent_at {
+            () = sleep_until(wake_at.min(response_deadline)) => {
+                if Instant::now() >= response_deadline {
                     return Err(transport.timeout());
                 }
                 continue;
             }
         };
-        silent_at = Instant::now() + silence_max;
+        response_deadline = Instant::now() + silence_max;
         backoff.reset();
         match message {
             Some(ResponseMessage::Draining(draining)) => {
-                let pause_ms = u64::try_from(draining.reconnect_after_ms).unwrap_or_default();
-                return Ok(Ended::Draining(Duration::from_millis(pause_ms)));
+                let delay_ms = u64::try_from(draining.reconnect_after_ms).unwrap_or_default();
+                return Ok(StreamEnd::Draining(Duration::from_millis(delay_ms)));
             }
-            Some(message) => shared.member.lock().hear(message, Instant::now())?,
+            Some(message) => shared.member.lock().on_message(message, Instant::now())?,
             None => {
                 return Err(Error::protocol(
                     "the group stream contains an empty message",

@@ -10,8 +10,8 @@ use headwater_proto::v1::consume_response::Message as ResponseMessage;
 use headwater_record::{BatchBuilder, Compression, LeaderEpoch, Offset, Record};
 use tokio::time::Instant;
 
-use super::member::{Limits, Member};
-use super::reader::{Arrival, Order, What};
+use super::member::{Member, MemberSettings};
+use super::reader::{ReadEvent, ReadResult, ReaderCommand};
 use super::{GroupEvent, GroupPartition};
 use crate::consumer::ConsumerBatch;
 use crate::record::{ConsumerRecord, Position};
@@ -19,25 +19,25 @@ use crate::record::{ConsumerRecord, Position};
 const MINUTE: Duration = Duration::from_secs(60);
 
 fn member() -> Member {
-    let limits = Limits {
+    let settings = MemberSettings {
         auto_commit: Some(Duration::from_secs(5)),
         processing_max: 5 * MINUTE,
         decoded_bytes_max: 1 << 20,
     };
-    let mut member = Member::new(v1::ConsumeOpen::default(), limits);
-    member.begin();
+    let mut member = Member::new(v1::ConsumeOpen::default(), settings);
+    member.open_request();
     let opened = v1::ConsumeOpened {
         member_id: "m".to_owned(),
         heartbeat_interval_ms: 3_000,
         ..v1::ConsumeOpened::default()
     };
-    hear(&mut member, ResponseMessage::Opened(opened));
+    receive(&mut member, ResponseMessage::Opened(opened));
     member
 }
 
-fn hear(member: &mut Member, message: ResponseMessage) {
+fn receive(member: &mut Member, message: ResponseMessage) {
     member
-        .hear(message, Instant::now())
+        .on_message(message, Instant::now())
         .expect("it makes sense");
 }
 
@@ -77,9 +77,9 @@ fn data(partition: i32, offset: u64) -> ResponseMessage {
 }
 
 /// Summarizes the member's pending requests, except credit.
-fn say(member: &mut Member) -> Vec<String> {
-    let said = member.say(Instant::now()).into_iter();
-    let said = said.filter_map(|request| match request.message? {
+fn requests(member: &mut Member) -> Vec<String> {
+    let messages = member.take_requests(Instant::now()).into_iter();
+    let messages = messages.filter_map(|request| match request.message? {
         RequestMessage::Heartbeat(heartbeat) => Some(format!("follows {}", heartbeat.epoch)),
         RequestMessage::Commit(commit) => {
             let offsets = commit.offsets.iter();
@@ -90,7 +90,7 @@ fn say(member: &mut Member) -> Vec<String> {
         RequestMessage::Credit(_) => None,
         other => Some(format!("{other:?}")),
     });
-    said.collect()
+    messages.collect()
 }
 
 fn committed(partition: i32) -> ResponseMessage {
@@ -106,7 +106,7 @@ fn committed(partition: i32) -> ResponseMessage {
 }
 
 fn next(member: &mut Member) -> Option<GroupEvent> {
-    member.processed();
+    member.finish_current();
     member.next().map(|event| event.expect("nothing is wrong"))
 }
 
@@ -126,24 +126,28 @@ fn offset(event: Option<GroupEvent>) -> u64 {
 }
 
 #[tokio::test]
-async fn a_partition_is_given_up_once_its_records_are_processed_and_committed() {
+async fn revoked_partition_is_released_after_processing_and_commit() {
     let mut member = member();
-    hear(&mut member, assignment(1, &[(0, 5), (1, 0)]));
-    assert_eq!(say(&mut member), ["follows 1"], "nothing was taken away");
+    receive(&mut member, assignment(1, &[(0, 5), (1, 0)]));
+    assert_eq!(
+        requests(&mut member),
+        ["follows 1"],
+        "nothing was taken away"
+    );
     let assigned = next(&mut member);
     assert_eq!(assigned, Some(GroupEvent::Assigned(partitions(&[0, 1]))));
-    hear(&mut member, data(0, 5));
-    hear(&mut member, data(0, 6));
+    receive(&mut member, data(0, 5));
+    receive(&mut member, data(0, 6));
     assert_eq!(offset(next(&mut member)), 5);
-    hear(&mut member, assignment(2, &[(1, 0)]));
+    receive(&mut member, assignment(2, &[(1, 0)]));
     assert!(
-        say(&mut member).is_empty(),
+        requests(&mut member).is_empty(),
         "the application is still processing"
     );
     let revoked = next(&mut member);
     assert_eq!(revoked, Some(GroupEvent::Revoked(partitions(&[0]))));
     assert!(
-        say(&mut member).is_empty(),
+        requests(&mut member).is_empty(),
         "the application may commit more"
     );
     assert_eq!(
@@ -151,23 +155,23 @@ async fn a_partition_is_given_up_once_its_records_are_processed_and_committed() 
         None,
         "undelivered records are left to the next owner"
     );
-    assert_eq!(say(&mut member), ["commits 0:6"]);
-    assert!(say(&mut member).is_empty());
-    hear(&mut member, committed(0));
-    assert_eq!(say(&mut member), ["follows 2"]);
-    assert_eq!(member.reads(), partitions(&[1]));
+    assert_eq!(requests(&mut member), ["commits 0:6"]);
+    assert!(requests(&mut member).is_empty());
+    receive(&mut member, committed(0));
+    assert_eq!(requests(&mut member), ["follows 2"]);
+    assert_eq!(member.assignment(), partitions(&[1]));
 }
 
 #[tokio::test]
-async fn a_stream_that_breaks_goes_on_behind_what_the_application_has() {
+async fn new_stream_resumes_after_the_last_delivered_record() {
     let mut member = member();
-    hear(&mut member, assignment(1, &[(0, 5)]));
-    say(&mut member);
-    hear(&mut member, data(0, 5));
-    hear(&mut member, data(0, 6));
+    receive(&mut member, assignment(1, &[(0, 5)]));
+    requests(&mut member);
+    receive(&mut member, data(0, 5));
+    receive(&mut member, data(0, 6));
     next(&mut member);
     assert_eq!(offset(next(&mut member)), 5);
-    let Some(RequestMessage::Open(open)) = member.begin().message else {
+    let Some(RequestMessage::Open(open)) = member.open_request().message else {
         panic!("a stream begins with something else");
     };
     assert_eq!(
@@ -178,32 +182,32 @@ async fn a_stream_that_breaks_goes_on_behind_what_the_application_has() {
         ),
         ("m", 1, 6)
     );
-    hear(&mut member, assignment(1, &[(0, 6)]));
-    hear(&mut member, data(0, 6));
+    receive(&mut member, assignment(1, &[(0, 6)]));
+    receive(&mut member, data(0, 6));
     assert_eq!(offset(next(&mut member)), 6);
     // Another member owned the partition in the meantime and has advanced.
-    member.begin();
-    hear(&mut member, assignment(3, &[(0, 40)]));
-    hear(&mut member, data(0, 40));
+    member.open_request();
+    receive(&mut member, assignment(3, &[(0, 40)]));
+    receive(&mut member, data(0, 40));
     assert_eq!(offset(next(&mut member)), 40);
     member.leave();
     assert_eq!(
-        say(&mut member),
+        requests(&mut member),
         ["leaves"],
         "what others have processed is not committed back"
     );
 }
 
 #[tokio::test]
-async fn a_member_leaves_if_the_application_takes_nothing_and_comes_back_with_it() {
+async fn idle_member_leaves_and_rejoins_on_the_next_poll() {
     let mut member = member();
-    hear(&mut member, assignment(1, &[(0, 5)]));
-    say(&mut member);
+    receive(&mut member, assignment(1, &[(0, 5)]));
+    requests(&mut member);
     next(&mut member);
     let later = Instant::now() + 6 * MINUTE;
-    let said = member.say(later);
+    let sent = member.take_requests(later);
     assert!(matches!(
-        said.last().unwrap().message,
+        sent.last().unwrap().message,
         Some(RequestMessage::Leave(_))
     ));
     assert!(!member.wants_stream());
@@ -213,7 +217,7 @@ async fn a_member_leaves_if_the_application_takes_nothing_and_comes_back_with_it
 
 /// An assignment of a partition with a remote leader. Without an offset, the group starts at the
 /// end.
-fn led_elsewhere(epoch: i64, partition: i32, next_offset: Option<i64>) -> ResponseMessage {
+fn remote_assignment(epoch: i64, partition: i32, next_offset: Option<i64>) -> ResponseMessage {
     let latest = v1::Position::from(Position::Latest);
     let partition = v1::AssignedPartition {
         topic: "shop/orders".to_owned(),
@@ -229,18 +233,18 @@ fn led_elsewhere(epoch: i64, partition: i32, next_offset: Option<i64>) -> Respon
     })
 }
 
-fn arrive(member: &mut Member, number: u64, what: What) {
+fn deliver(member: &mut Member, command_id: u64, event: ReadEvent) {
     let partition = partitions(&[0]).remove(0);
-    member.arrive(Arrival {
-        number,
+    member.on_remote_result(ReadResult {
+        command_id,
         partition,
-        what,
+        event,
     });
 }
 
-fn batch(offset: u64) -> What {
+fn batch(offset: u64) -> ReadEvent {
     let record = ConsumerRecord::new("shop/orders".into(), 0, offset, Record::default());
-    What::Batch(ConsumerBatch {
+    ReadEvent::Batch(ConsumerBatch {
         topic: "shop/orders".into(),
         partition: 0,
         records: vec![record],
@@ -250,51 +254,53 @@ fn batch(offset: u64) -> What {
 }
 
 /// Summarizes the pending commands for the reader.
-fn orders(member: &mut Member) -> Vec<String> {
-    let orders = member.orders().into_iter();
-    let order = |order| match order {
-        Order::Read {
-            number, position, ..
+fn commands(member: &mut Member) -> Vec<String> {
+    let pending = member.take_commands().into_iter();
+    let describe = |describe| match describe {
+        ReaderCommand::Read {
+            id: number,
+            position,
+            ..
         } => format!("{number}: from {position:?}"),
-        Order::Leave(_) => "leave".to_owned(),
+        ReaderCommand::Stop(_) => "leave".to_owned(),
     };
-    orders.map(order).collect()
+    pending.map(describe).collect()
 }
 
 #[tokio::test]
-async fn where_the_group_begins_at_another_leader_is_committed_at_once() {
+async fn start_offset_of_a_remote_partition_is_committed_immediately() {
     let mut member = member();
-    hear(&mut member, led_elsewhere(1, 0, None));
-    assert_eq!(orders(&mut member), ["1: from Latest"]);
-    assert_eq!(say(&mut member), ["follows 1"]);
-    arrive(&mut member, 1, What::Began(40));
-    assert_eq!(say(&mut member), ["commits 0:40"]);
-    hear(&mut member, committed(0));
-    arrive(&mut member, 1, batch(40));
-    assert!(!member.has_room(), "one batch waits");
+    receive(&mut member, remote_assignment(1, 0, None));
+    assert_eq!(commands(&mut member), ["1: from Latest"]);
+    assert_eq!(requests(&mut member), ["follows 1"]);
+    deliver(&mut member, 1, ReadEvent::Started(40));
+    assert_eq!(requests(&mut member), ["commits 0:40"]);
+    receive(&mut member, committed(0));
+    deliver(&mut member, 1, batch(40));
+    assert!(!member.can_accept_batch(), "one batch waits");
     next(&mut member);
     assert_eq!(offset(next(&mut member)), 40);
     // The next stream resumes after that record.
-    let Some(RequestMessage::Open(open)) = member.begin().message else {
+    let Some(RequestMessage::Open(open)) = member.open_request().message else {
         panic!("a stream begins with something else");
     };
     assert_eq!(open.positions[0].offset, 41);
-    hear(&mut member, led_elsewhere(1, 0, Some(41)));
-    assert_eq!(orders(&mut member), ["2: from Offset(41)"]);
-    arrive(&mut member, 1, batch(41));
+    receive(&mut member, remote_assignment(1, 0, Some(41)));
+    assert_eq!(commands(&mut member), ["2: from Offset(41)"]);
+    deliver(&mut member, 1, batch(41));
     assert!(
-        member.has_room(),
+        member.can_accept_batch(),
         "a batch from the previous reader is dropped"
     );
 }
 
 #[tokio::test]
-async fn a_partition_goes_on_at_its_new_leader_rests_and_is_sought_there() {
+async fn partition_follows_its_new_leader_and_can_pause_and_seek_there() {
     let mut member = member();
-    hear(&mut member, assignment(1, &[(0, 5)]));
+    receive(&mut member, assignment(1, &[(0, 5)]));
     next(&mut member);
-    hear(&mut member, data(0, 5));
-    hear(&mut member, data(0, 6));
+    receive(&mut member, data(0, 5));
+    receive(&mut member, data(0, 6));
     assert_eq!(offset(next(&mut member)), 5);
     let moved = v1::PartitionData {
         topic: "shop/orders".to_owned(),
@@ -304,15 +310,15 @@ async fn a_partition_goes_on_at_its_new_leader_rests_and_is_sought_there() {
         }),
         ..v1::PartitionData::default()
     };
-    hear(&mut member, ResponseMessage::Data(moved));
-    assert_eq!(orders(&mut member), ["1: from Offset(6)"]);
+    receive(&mut member, ResponseMessage::Data(moved));
+    assert_eq!(commands(&mut member), ["1: from Offset(6)"]);
     member.pause(partitions(&[0]));
     member.pause(Vec::new());
-    assert_eq!(orders(&mut member), ["leave", "2: from Offset(6)"]);
+    assert_eq!(commands(&mut member), ["leave", "2: from Offset(6)"]);
     member.begin_seek(partitions(&[0]).remove(0), Position::Earliest);
-    assert_eq!(orders(&mut member), ["3: from Earliest"]);
-    arrive(&mut member, 2, batch(6));
-    arrive(&mut member, 3, What::Began(2));
-    arrive(&mut member, 3, batch(2));
+    assert_eq!(commands(&mut member), ["3: from Earliest"]);
+    deliver(&mut member, 2, batch(6));
+    deliver(&mut member, 3, ReadEvent::Started(2));
+    deliver(&mut member, 3, batch(2));
     assert_eq!(offset(next(&mut member)), 2);
 }

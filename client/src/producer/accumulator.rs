@@ -9,14 +9,14 @@ use tokio::sync::{Notify, Semaphore, SemaphorePermit};
 
 use super::config::ProducerConfig;
 use super::delivery::{BatchDelivery, Delivery, Outcome};
-use super::queue::{Content, Draft, OpenBatch, Queue, Ticket, TopicState, encoded_size_max};
+use super::queue::{Content, OpenBatch, Queue, Ticket, TopicState, UnsentBatch, encoded_size_max};
 use crate::brokers::Leader;
 use crate::clock::BootTime;
 use crate::error::Error;
 
 /// The topic metadata that a producer needs.
 #[derive(Debug)]
-pub(super) struct FoundTopic {
+pub(super) struct TopicInfo {
     /// `namespace/name`.
     pub(super) full_name: Arc<str>,
     pub(super) batch_bytes_max: usize,
@@ -26,7 +26,7 @@ pub(super) struct FoundTopic {
 
 /// 1/N of the topic's size limit is kept as headroom for what a codec can add to incompressible
 /// records (0.4% for lz4, less for the others).
-const EXPANSION_SHARE: usize = 128;
+const HEADROOM_DIVISOR: usize = 128;
 
 /// Per-partition batch queues and the buffer budget. The queues are under one lock, which is never
 /// held across an await.
@@ -41,7 +41,7 @@ pub(super) struct Accumulator {
     /// Wakes the driver.
     work: Notify,
     /// Incremented whenever a partition's leader changes.
-    leadership: AtomicU64,
+    leader_generation: AtomicU64,
 }
 
 #[derive(Debug, Default)]
@@ -63,10 +63,10 @@ struct State {
 
 /// The result of polling a queue for a batch.
 #[derive(Debug)]
-pub(super) enum Take {
-    Draft(Draft),
+pub(super) enum NextBatch {
+    Ready(UnsentBatch),
     /// A batch is open and lingers until this time.
-    Lingers(BootTime),
+    Lingering(BootTime),
     Empty,
 }
 
@@ -76,12 +76,12 @@ pub(super) enum PushError {
     /// The topic must be looked up first.
     UnknownTopic,
     /// The record is rejected with this error.
-    Refused(Error),
+    Rejected(Error),
 }
 
 impl From<Error> for PushError {
     fn from(error: Error) -> PushError {
-        PushError::Refused(error)
+        PushError::Rejected(error)
     }
 }
 
@@ -93,7 +93,7 @@ impl Accumulator {
             state: Mutex::default(),
             waiting: AtomicUsize::new(0),
             work: Notify::new(),
-            leadership: AtomicU64::new(0),
+            leader_generation: AtomicU64::new(0),
         }
     }
 
@@ -117,7 +117,7 @@ impl Accumulator {
         if let Ok(permit) = self.buffer.try_acquire_many(permits) {
             return Ok(permit);
         }
-        let _waiting = Waiting::count(&self.waiting);
+        let _waiting = WaiterGuard::count(&self.waiting);
         self.work.notify_one();
         let permit = self.buffer.acquire_many(permits).await;
         permit.map_err(|_closed| self.state().closed.clone().unwrap_or(Error::Closed))
@@ -134,16 +134,16 @@ impl Accumulator {
         let state = &mut *self.state();
         let size_max = encoded_size_max(record);
         let limit = |topic_limit: usize| {
-            let limit = topic_limit - topic_limit / EXPANSION_SHARE;
+            let limit = topic_limit - topic_limit / HEADROOM_DIVISOR;
             self.config.batch_bytes_max.min(limit)
         };
-        let has_room = |open: &OpenBatch, topic_limit: usize| {
+        let fits = |open: &OpenBatch, topic_limit: usize| {
             open.builder.size_bytes() + size_max <= limit(topic_limit)
         };
         let key = record.key.as_deref();
-        let (queue, topic_limit) = state.route(topic, partition, key, has_room)?;
+        let (queue, topic_limit) = state.route(topic, partition, key, fits)?;
         let open = state.queues[queue].open.as_ref();
-        if !open.is_some_and(|open| has_room(open, topic_limit)) {
+        if !open.is_some_and(|open| fits(open, topic_limit)) {
             state.queues[queue].close();
         }
         if let Some(open) = &mut state.queues[queue].open {
@@ -196,23 +196,23 @@ impl Accumulator {
         let delivery = state.unresolved[&ticket.id].clone();
         state.mark_active(queue);
         state.queues[queue].close();
-        let draft = Draft {
+        let unsent = UnsentBatch {
             ticket,
             content: Content::Batch(batch),
             created: BootTime::now(),
         };
-        state.queues[queue].closed.push_back(draft);
+        state.queues[queue].closed.push_back(unsent);
         self.work.notify_one();
         Ok(delivery)
     }
 
     /// Stores a topic's freshly fetched metadata.
-    pub(super) fn learn_topic(&self, topic: &Arc<str>, found: FoundTopic) {
-        let FoundTopic {
+    pub(super) fn update_topic(&self, topic: &Arc<str>, info: TopicInfo) {
+        let TopicInfo {
             full_name,
             batch_bytes_max,
             leaders,
-        } = found;
+        } = info;
         let partitions = u32::try_from(leaders.len()).unwrap_or(u32::MAX);
         let state = &mut *self.state();
         let known = state
@@ -234,13 +234,13 @@ impl Accumulator {
         known.fresh = true;
         if known.leaders != leaders {
             known.leaders = leaders;
-            self.leadership.fetch_add(1, Ordering::Relaxed);
+            self.leader_generation.fetch_add(1, Ordering::Relaxed);
         }
     }
 
     /// A counter that changes whenever a partition's leader does.
-    pub(super) fn leadership(&self) -> u64 {
-        self.leadership.load(Ordering::Relaxed)
+    pub(super) fn leader_generation(&self) -> u64 {
+        self.leader_generation.load(Ordering::Relaxed)
     }
 
     /// The last known leader of a queue's partition.
@@ -252,20 +252,20 @@ impl Accumulator {
     }
 
     /// Applies a broker's leader hint to a queue's partition.
-    pub(super) fn learn_leader(&self, queue: usize, leader: &str) {
+    pub(super) fn set_leader(&self, queue: usize, leader: &str) {
         let State { topics, queues, .. } = &mut *self.state();
         let queue = &queues[queue];
         let known = topics.get_mut(&queue.topic);
         let known = known.and_then(|topic| topic.leaders.get_mut(queue.partition as usize));
         if let Some(known) = known.filter(|known| known.as_deref() != Some(leader)) {
             *known = Some(leader.into());
-            self.leadership.fetch_add(1, Ordering::Relaxed);
+            self.leader_generation.fetch_add(1, Ordering::Relaxed);
         }
     }
 
     /// Marks a topic's metadata as stale if the rejection `reason` suggests so. The next record
     /// then triggers a lookup.
-    pub(super) fn doubt_topic_after(&self, topic: &str, reason: &str) {
+    pub(super) fn invalidate_topic_on(&self, topic: &str, reason: &str) {
         if matches!(
             reason,
             "TOPIC_NOT_FOUND" | "PARTITION_NOT_FOUND" | "RECORD_TOO_LARGE"
@@ -295,29 +295,29 @@ impl Accumulator {
     }
 
     /// Topic and partition of a queue.
-    pub(super) fn place(&self, queue: usize) -> (Arc<str>, u32) {
+    pub(super) fn topic_partition(&self, queue: usize) -> (Arc<str>, u32) {
         let queue = &self.state().queues[queue];
         (Arc::clone(&queue.topic), queue.partition)
     }
 
     /// Takes a queue's next batch if it is due at `now`.
-    pub(super) fn take(&self, queue: usize, now: BootTime) -> Take {
+    pub(super) fn take(&self, queue: usize, now: BootTime) -> NextBatch {
         let state = &mut *self.state();
         let flush_before = state.flush_before;
         let queue = &mut state.queues[queue];
-        if let Some(draft) = queue.closed.pop_front() {
-            return Take::Draft(draft);
+        if let Some(unsent) = queue.closed.pop_front() {
+            return NextBatch::Ready(unsent);
         }
         let Some(open) = &queue.open else {
-            return Take::Empty;
+            return NextBatch::Empty;
         };
         let due = open.created.after(self.config.linger);
-        let at_once = open.ticket.id < flush_before || self.waiting.load(Ordering::Relaxed) > 0;
-        if due > now && !at_once {
-            return Take::Lingers(due);
+        let skip_linger = open.ticket.id < flush_before || self.waiting.load(Ordering::Relaxed) > 0;
+        if due > now && !skip_linger {
+            return NextBatch::Lingering(due);
         }
         queue.close();
-        Take::Draft(queue.closed.pop_front().expect("the open batch was closed"))
+        NextBatch::Ready(queue.closed.pop_front().expect("the open batch was closed"))
     }
 
     /// Removes a queue's batches that were created before `created`.
@@ -333,12 +333,12 @@ impl Accumulator {
         let count = queue
             .closed
             .iter()
-            .take_while(|draft| draft.created < created)
+            .take_while(|unsent| unsent.created < created)
             .count();
         queue
             .closed
             .drain(..count)
-            .map(|draft| draft.ticket)
+            .map(|unsent| unsent.ticket)
             .collect()
     }
 
@@ -401,7 +401,7 @@ impl State {
         topic: &Arc<str>,
         partition: Option<u32>,
         key: Option<&[u8]>,
-        has_room: impl Fn(&OpenBatch, usize) -> bool,
+        fits: impl Fn(&OpenBatch, usize) -> bool,
     ) -> Result<(usize, usize), PushError> {
         let State {
             topics,
@@ -410,7 +410,7 @@ impl State {
             ..
         } = self;
         if let Some(error) = closed {
-            return Err(PushError::Refused(error.clone()));
+            return Err(PushError::Rejected(error.clone()));
         }
         let known = topics.get_mut(topic).filter(|known| known.fresh);
         let known = known.ok_or(PushError::UnknownTopic)?;
@@ -418,14 +418,14 @@ impl State {
         let partition = match (partition, key) {
             (Some(partition), _) if partition < known.partitions => partition,
             (Some(partition), _) => {
-                return Err(PushError::Refused(Error::NoSuchPartition {
+                return Err(PushError::Rejected(Error::NoSuchPartition {
                     topic: topic.to_string(),
                     partition,
                     partitions: known.partitions,
                 }));
             }
             (None, Some(key)) => partition_for_key(key, known.partitions),
-            (None, None) => known.stick(queues, |open| has_room(open, limit)),
+            (None, None) => known.sticky_partition(queues, |open| fits(open, limit)),
         };
         let queue = known.queue_mut(partition).get_or_insert_with(|| {
             let topic = Arc::clone(topic);
@@ -475,16 +475,16 @@ fn check_size(bytes: usize, limit: usize) -> Result<(), Error> {
 }
 
 /// Counts a waiting caller until dropped, because a future may be cancelled at any await.
-struct Waiting<'a>(&'a AtomicUsize);
+struct WaiterGuard<'a>(&'a AtomicUsize);
 
-impl Waiting<'_> {
-    fn count(counter: &AtomicUsize) -> Waiting<'_> {
+impl WaiterGuard<'_> {
+    fn count(counter: &AtomicUsize) -> WaiterGuard<'_> {
         counter.fetch_add(1, Ordering::Relaxed);
-        Waiting(counter)
+        WaiterGuard(counter)
     }
 }
 
-impl Drop for Waiting<'_> {
+impl Drop for WaiterGuard<'_> {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::Relaxed);
     }

@@ -158,7 +158,7 @@ impl ProducerConfig {
 
     /// Rejects invalid settings.
     pub(crate) fn validate(&self) -> Result<(), Error> {
-        let fault = if self.batch_bytes_max == 0 {
+        let problem = if self.batch_bytes_max == 0 {
             "batch_bytes_max is 0"
         } else if self.buffer_bytes_max == 0 || self.buffer_bytes_max > limits::BUFFER_BYTES_MAX {
             "buffer_bytes_max must be between 1 byte and 2 GiB"
@@ -175,6 +175,6 @@ impl ProducerConfig {
         } else {
             return Ok(());
         };
-        Err(Error::invalid_config(fault))
+        Err(Error::invalid_config(problem))
     }
 }

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use headwater_proto::v1;
 
-use super::accumulator::{Accumulator, Take};
+use super::accumulator::{Accumulator, NextBatch};
 use super::identity::{Granted, Identity, init_producer};
-use super::lane::{Lane, Resolved};
-use super::link::{Link, News};
+use super::link::{Link, LinkEvent};
+use super::partition_sender::{PartitionSender, Resolved};
 use super::stream::Event;
 use super::topics;
 use crate::backoff::Backoff;
@@ -35,7 +35,7 @@ pub(super) struct Driver {
     pub(super) brokers: Brokers,
     client: ClientConfig,
     /// Indexed by queue.
-    lanes: Vec<Lane>,
+    senders: Vec<PartitionSender>,
     /// Indexed like `senders`.
     routes: Vec<Route>,
     /// Indexes of the senders that have work, without duplicates, in round-robin order.
@@ -49,7 +49,7 @@ pub(super) struct Driver {
     topics_refresh: Option<Task<()>>,
     topics_refreshed: BootTime,
     /// The pending leader lookup, while a leader is unreachable.
-    pub(super) leader_search: Option<Task<()>>,
+    pub(super) leader_lookup: Option<Task<()>>,
     /// A broker has responded `NOT_LEADER` without naming the leader.
     pub(super) is_leader_unknown: bool,
     expiry_checked: BootTime,
@@ -62,16 +62,16 @@ pub(super) struct Driver {
 struct Route {
     link: usize,
     /// The leader generation for which the link was chosen.
-    leadership: Option<u64>,
+    leader_generation: Option<u64>,
 }
 
 /// The event that woke the driver.
 enum Wake {
     Work,
-    Link(usize, News),
+    Link(usize, LinkEvent),
     Identity(Result<Granted, Error>),
-    Refreshed,
-    Searched,
+    TopicsRefreshed,
+    LeadersLookedUp,
     /// The timer for this time has fired, within its resolution.
     Time(BootTime),
 }
@@ -87,7 +87,7 @@ impl Driver {
             accumulator,
             brokers,
             client,
-            lanes: Vec::new(),
+            senders: Vec::new(),
             routes: Vec::new(),
             active: Vec::new(),
             links: Vec::new(),
@@ -96,7 +96,7 @@ impl Driver {
             identity_request: None,
             topics_refresh: None,
             topics_refreshed: now,
-            leader_search: None,
+            leader_lookup: None,
             is_leader_unknown: false,
             expiry_checked: now,
             stopped: None,
@@ -114,18 +114,18 @@ impl Driver {
             self.activate();
             self.expire(now);
             self.watch_progress(now);
-            self.give_up_unstored();
-            let due = self.pump(now);
+            self.abort_unstored();
+            let due = self.send_ready(now);
             if closed && self.active.is_empty() {
                 return;
             }
             self.refresh_topics(now);
-            self.search_leaders(now);
+            self.look_up_leaders(now);
             match self.wait(due, now).await {
-                Wake::Link(link, news) => self.handle_all(link, news),
-                Wake::Identity(result) => self.identified(result),
-                Wake::Refreshed => self.topics_refresh = None,
-                Wake::Searched => self.searched(),
+                Wake::Link(link, link_event) => self.handle_all(link, link_event),
+                Wake::Identity(result) => self.on_identity(result),
+                Wake::TopicsRefreshed => self.topics_refresh = None,
+                Wake::LeadersLookedUp => self.on_leaders_looked_up(),
                 Wake::Time(time) => reached = time,
                 Wake::Work => {}
             }
@@ -135,15 +135,15 @@ impl Driver {
     /// Activates the queues that have become non-empty.
     fn activate(&mut self) {
         for queue in self.accumulator.newly_active() {
-            while self.lanes.len() <= queue {
-                let (topic, partition) = self.accumulator.place(self.lanes.len());
+            while self.senders.len() <= queue {
+                let (topic, partition) = self.accumulator.topic_partition(self.senders.len());
                 let backoff = Backoff::new(&self.client);
                 let config = self.accumulator.config();
-                self.lanes
-                    .push(Lane::new(topic, partition, config, backoff));
+                self.senders
+                    .push(PartitionSender::new(topic, partition, config, backoff));
                 self.routes.push(Route {
                     link: 0,
-                    leadership: None,
+                    leader_generation: None,
                 });
             }
             if !self.active.contains(&queue) {
@@ -154,36 +154,38 @@ impl Driver {
 
     /// Sends every batch that is ready. Returns the time at which more will be ready, absent other
     /// events.
-    fn pump(&mut self, now: BootTime) -> Option<BootTime> {
-        let (accumulator, lanes) = (&self.accumulator, &self.lanes);
+    fn send_ready(&mut self, now: BootTime) -> Option<BootTime> {
+        let (accumulator, senders) = (&self.accumulator, &self.senders);
         self.active
-            .retain(|lane| !lanes[*lane].is_empty() || !accumulator.is_empty(*lane));
+            .retain(|sender| !senders[*sender].is_empty() || !accumulator.is_empty(*sender));
         for link in &mut self.links {
             link.is_full = false;
         }
         let mut due = None;
         let mut starved = Vec::new();
-        for turn in 0..self.active.len() {
-            let lane = self.active[turn];
-            let Some(link) = self.link_of(lane) else {
+        for position in 0..self.active.len() {
+            let sender = self.active[position];
+            let Some(link) = self.link_of(sender) else {
                 continue;
             };
             if self.links[link].is_idle() {
                 self.open(link, Duration::ZERO);
             }
             if self.links[link].is_full {
-                starved.push(lane);
+                starved.push(sender);
             }
-            if !self.links[link].has_room() {
+            if !self.links[link].is_writable() {
                 continue;
             }
-            match self.pump_lane(lane, link, now) {
-                Pumped::Until(lane_due) => due = [due, lane_due].into_iter().flatten().min(),
-                Pumped::NoCredit => {
-                    starved.push(lane);
+            match self.send_partition(sender, link, now) {
+                SendOutcome::IdleUntil(sender_due) => {
+                    due = [due, sender_due].into_iter().flatten().min()
+                }
+                SendOutcome::NoCredit => {
+                    starved.push(sender);
                     self.links[link].is_full = true;
-                    if !self.links.iter().any(Link::has_room) {
-                        starved.extend(&self.active[turn + 1..]);
+                    if !self.links.iter().any(Link::is_writable) {
+                        starved.extend(&self.active[position + 1..]);
                         break;
                     }
                 }
@@ -192,67 +194,71 @@ impl Driver {
         if !starved.is_empty() {
             // Starved partitions go first once there is credit again.
             let mut next = starved.iter().peekable();
-            self.active.retain(|lane| next.next_if_eq(&lane).is_none());
+            self.active
+                .retain(|sender| next.next_if_eq(&sender).is_none());
             self.active.splice(0..0, starved);
         }
         due
     }
 
-    fn pump_lane(&mut self, index: usize, link: usize, now: BootTime) -> Pumped {
-        if self.lanes[index].needs_identity() && !self.adopt_identity(index) {
-            return Pumped::Until(None);
+    fn send_partition(&mut self, index: usize, link: usize, now: BootTime) -> SendOutcome {
+        if self.senders[index].needs_identity() && !self.adopt_identity(index) {
+            return SendOutcome::IdleUntil(None);
         }
         let in_flight_max = self.accumulator.config().batches_in_flight_max;
         loop {
-            let lane = &mut self.lanes[index];
-            if let Some(batch) = lane.to_send(now) {
+            let sender = &mut self.senders[index];
+            if let Some(batch) = sender.to_send(now) {
                 let link = &mut self.links[link];
                 let stream = link.stream().expect("pump has checked the link");
                 if !stream.has_credit(batch.bytes().len()) {
-                    return Pumped::NoCredit;
+                    return SendOutcome::NoCredit;
                 }
                 let request_seq = self.next_request_seq;
                 self.next_request_seq += 1;
                 stream.send(v1::ProduceStreamBatch {
                     request_seq,
-                    topic: lane.topic().to_string(),
-                    partition: crate::wire::partition_number(lane.partition()),
-                    window: lane.window(),
+                    topic: sender.topic().to_string(),
+                    partition: crate::wire::partition_number(sender.partition()),
+                    window: sender.window(),
                     batch: batch.bytes().clone(),
                     ..v1::ProduceStreamBatch::default()
                 });
-                lane.sent(request_seq);
+                sender.on_sent(request_seq);
                 link.sent(request_seq, index, now);
                 continue;
             }
-            if !lane.has_room(in_flight_max, now) {
-                return Pumped::Until(lane.paused_until(now));
+            if !sender.has_capacity(in_flight_max, now) {
+                return SendOutcome::IdleUntil(sender.backoff_deadline(now));
             }
             match self.accumulator.take(index, now) {
-                Take::Draft(draft) => {
-                    if let Err(resolved) = lane.push(draft) {
+                NextBatch::Ready(unsent) => {
+                    if let Err(resolved) = sender.push(unsent) {
                         self.resolve(vec![resolved]);
-                        self.give_up_unstored();
+                        self.abort_unstored();
                     }
                 }
-                Take::Lingers(until) => return Pumped::Until(Some(until)),
-                Take::Empty => return Pumped::Until(None),
+                NextBatch::Lingering(until) => return SendOutcome::IdleUntil(Some(until)),
+                NextBatch::Empty => return SendOutcome::IdleUntil(None),
             }
         }
     }
 
     /// Returns the link to a partition's leader. Returns `None` while a previous link has
     /// unacknowledged batches, because the new leader could otherwise receive later batches first.
-    fn link_of(&mut self, lane: usize) -> Option<usize> {
-        let leadership = Some(self.accumulator.leadership());
-        if self.routes[lane].leadership != leadership {
-            let link = self.link_to(self.accumulator.leader(lane));
-            if link != self.routes[lane].link && self.lanes[lane].is_waiting() {
+    fn link_of(&mut self, sender: usize) -> Option<usize> {
+        let leader_generation = Some(self.accumulator.leader_generation());
+        if self.routes[sender].leader_generation != leader_generation {
+            let link = self.link_to(self.accumulator.leader(sender));
+            if link != self.routes[sender].link && self.senders[sender].has_outstanding() {
                 return None;
             }
-            self.routes[lane] = Route { link, leadership };
+            self.routes[sender] = Route {
+                link,
+                leader_generation,
+            };
         }
-        Some(self.routes[lane].link)
+        Some(self.routes[sender].link)
     }
 
     fn link_to(&mut self, leader: Leader) -> usize {
@@ -267,24 +273,24 @@ impl Driver {
     }
 
     /// Returns the active senders that use a link.
-    pub(super) fn lanes_on(&self, link: usize) -> Vec<usize> {
-        let lanes = self.active.iter().copied();
-        lanes
-            .filter(|lane| self.routes[*lane].link == link)
+    pub(super) fn senders_on(&self, link: usize) -> Vec<usize> {
+        let senders = self.active.iter().copied();
+        senders
+            .filter(|sender| self.routes[*sender].link == link)
             .collect()
     }
 
     /// Gives a sender the producer's identity, or else requests a new one and returns false.
-    fn adopt_identity(&mut self, lane: usize) -> bool {
+    fn adopt_identity(&mut self, sender: usize) -> bool {
         if let Some(identity) = self.identity
-            && self.lanes[lane].adopt(identity)
+            && self.senders[sender].adopt(identity)
         {
             return true;
         }
         if self.identity_request.is_none() {
             let name = self.accumulator.config().name.clone().unwrap_or_default();
             let backoff = Backoff::new(&self.client);
-            let leader = self.accumulator.leader(lane);
+            let leader = self.accumulator.leader(sender);
             let request = init_producer(self.brokers.clone(), leader, name, backoff);
             self.identity_request = Some(Task::spawn(request));
         }
@@ -293,13 +299,13 @@ impl Driver {
 
     async fn wait(&mut self, due: Option<BootTime>, now: BootTime) -> Wake {
         let links = &mut self.links;
-        let news = poll_fn(|context| {
+        let link_event = poll_fn(|context| {
             let mut links = links.iter_mut().enumerate();
-            let news = links.find_map(|(index, link)| match link.poll_news(context) {
-                Poll::Ready(news) => Some(Wake::Link(index, news)),
+            let link_event = links.find_map(|(index, link)| match link.poll_event(context) {
+                Poll::Ready(link_event) => Some(Wake::Link(index, link_event)),
                 Poll::Pending => None,
             });
-            news.map_or(Poll::Pending, Poll::Ready)
+            link_event.map_or(Poll::Pending, Poll::Ready)
         });
         let expiry =
             (!self.active.is_empty()).then(|| now.after(expiry_interval(&self.accumulator)));
@@ -308,35 +314,35 @@ impl Driver {
             let Some(time) = time else {
                 return pending().await;
             };
-            let left = time.since(BootTime::now());
-            tokio::time::sleep(left.saturating_sub(TIMER_LATENESS)).await;
+            let remaining = time.since(BootTime::now());
+            tokio::time::sleep(remaining.saturating_sub(TIMER_LATENESS)).await;
             time
         };
         tokio::select! {
             biased;
-            wake = news => wake,
+            wake = link_event => wake,
             identity = optional(&mut self.identity_request) => {
                 Wake::Identity(identity.unwrap_or(Err(Error::Closed)))
             }
-            _ = optional(&mut self.topics_refresh) => Wake::Refreshed,
-            _ = optional(&mut self.leader_search) => Wake::Searched,
+            _ = optional(&mut self.topics_refresh) => Wake::TopicsRefreshed,
+            _ = optional(&mut self.leader_lookup) => Wake::LeadersLookedUp,
             () = self.accumulator.work() => Wake::Work,
             time = time => Wake::Time(time),
         }
     }
 
-    fn open(&mut self, link: usize, pause: Duration) {
+    fn open(&mut self, link: usize, delay: Duration) {
         let acks = self.accumulator.config().acks;
-        self.links[link].open(&self.brokers, acks, pause);
+        self.links[link].open(&self.brokers, acks, delay);
     }
 
-    fn identified(&mut self, result: Result<Granted, Error>) {
+    fn on_identity(&mut self, result: Result<Granted, Error>) {
         self.identity_request = None;
         match result {
             Ok(granted) => {
                 let earlier = self.identity.replace(granted.identity);
                 if earlier.is_some_and(|earlier| !granted.follows(earlier)) {
-                    self.fenced();
+                    self.on_fenced();
                 }
             }
             Err(error) => self.fail(self.active.clone(), &error),
@@ -345,7 +351,7 @@ impl Driver {
 
     /// Stops a named producer permanently, because another producer now owns the name. Using or
     /// requesting a newer epoch would fence that producer in turn.
-    fn fenced(&mut self) {
+    fn on_fenced(&mut self) {
         let Some(name) = self.accumulator.config().name.clone() else {
             return;
         };
@@ -357,14 +363,14 @@ impl Driver {
     }
 
     /// Handles a link's event, then all events that are already available on any link.
-    fn handle_all(&mut self, link: usize, news: News) {
-        match news {
-            News::Opened(Ok(stream)) => self.links[link].opened(stream),
-            News::Opened(Err(error)) => {
+    fn handle_all(&mut self, link: usize, link_event: LinkEvent) {
+        match link_event {
+            LinkEvent::Opened(Ok(stream)) => self.links[link].opened(stream),
+            LinkEvent::Opened(Err(error)) => {
                 self.links[link].close();
-                self.fail(self.lanes_on(link), &error);
+                self.fail(self.senders_on(link), &error);
             }
-            News::Event(event) => self.handle(link, event),
+            LinkEvent::Event(event) => self.handle(link, event),
         }
         for link in 0..self.links.len() {
             while let Some(event) = self.links[link].stream().and_then(|it| it.try_next_event()) {
@@ -381,43 +387,43 @@ impl Driver {
                 stream.credit(acks.credit_bytes);
                 self.acknowledge(link, acks.acks);
             }
-            Event::Draining(pause) => {
+            Event::Draining(delay) => {
                 tracing::info!(
                     "the broker is shutting down; reconnecting after its last acknowledgement"
                 );
-                stream.drain(pause);
+                stream.drain(delay);
             }
-            Event::Shortcut => {
-                stream.has_shortcut = true;
+            Event::DirectRouteReady => {
+                stream.has_direct_route = true;
                 stream.drain(Duration::ZERO);
                 // Restart the silence timer: the silence so far may have been the leader's.
-                self.links[link].heard(BootTime::now());
+                self.links[link].record_progress(BootTime::now());
             }
             Event::Ended(error) => {
                 tracing::info!(%error, "the produce stream has ended");
-                let lanes = self.lanes_on(link);
+                let senders = self.senders_on(link);
                 self.disconnect(link, None);
                 if let Error::Broker(broker) = &error
                     && !broker.reason.is_empty()
                     && !broker.retriable
                 {
-                    self.fail(lanes, &error);
+                    self.fail(senders, &error);
                 }
                 return;
             }
         }
-        if let Some(pause) = self.links[link].drained() {
-            self.disconnect(link, Some(pause));
+        if let Some(delay) = self.links[link].drained() {
+            self.disconnect(link, Some(delay));
         }
     }
 
     fn acknowledge(&mut self, link: usize, acks: Vec<v1::ProduceStreamAck>) {
         let now = BootTime::now();
-        self.links[link].heard(now);
+        self.links[link].record_progress(now);
         let mut resolved = Vec::new();
         let mut fenced = false;
         for v1::ProduceStreamAck { request_seq, ack } in acks {
-            let Some(lane) = self.links[link].answered(request_seq) else {
+            let Some(sender) = self.links[link].complete(request_seq) else {
                 tracing::warn!(
                     request_seq,
                     "the broker acknowledged a batch that was never sent"
@@ -427,57 +433,69 @@ impl Driver {
             let ack = ack.unwrap_or_default();
             if let Some(error) = &ack.error {
                 self.accumulator
-                    .doubt_topic_after(self.lanes[lane].topic(), &error.reason);
+                    .invalidate_topic_on(self.senders[sender].topic(), &error.reason);
                 fenced |= error.reason == "FENCED";
-                self.doubt_leader_after(lane, error);
+                self.check_leader_after(sender, error);
             }
-            self.lanes[lane].answered(request_seq, ack, now, &mut resolved);
+            self.senders[sender].on_response(request_seq, ack, now, &mut resolved);
         }
         self.resolve(resolved);
         if fenced {
-            self.fenced();
+            self.on_fenced();
         }
     }
 
-    /// Closes a link's stream and reopens it after `pause`, or else after the backoff. An unused
+    /// Closes a link's stream and reopens it after `delay`, or else after the backoff. An unused
     /// link to a leader is reopened only when needed.
-    pub(super) fn disconnect(&mut self, link: usize, pause: Option<Duration>) {
+    pub(super) fn disconnect(&mut self, link: usize, delay: Option<Duration>) {
         let backoff = self.links[link].close();
         let now = BootTime::now();
         let mut resolved = Vec::new();
-        let lanes = self.lanes_on(link);
-        for lane in &lanes {
-            self.lanes[*lane].disconnected(now, &mut resolved);
+        let senders = self.senders_on(link);
+        for sender in &senders {
+            self.senders[*sender].on_disconnect(now, &mut resolved);
         }
         self.resolve(resolved);
-        if !lanes.is_empty() || self.links[link].leader().is_none() {
-            self.open(link, pause.unwrap_or(backoff));
+        if !senders.is_empty() || self.links[link].leader().is_none() {
+            self.open(link, delay.unwrap_or(backoff));
         }
     }
 
     /// Fails all batches of these senders.
-    fn fail(&mut self, lanes: Vec<usize>, error: &Error) {
+    fn fail(&mut self, senders: Vec<usize>, error: &Error) {
         let mut resolved = Vec::new();
-        for lane in &lanes {
-            self.lanes[*lane].fail(error, &mut resolved);
-            let left = self.accumulator.take_older(*lane, BootTime(Duration::MAX));
-            resolved.extend(left.into_iter().map(|ticket| (ticket, Err(error.clone()))));
+        for sender in &senders {
+            self.senders[*sender].fail(error, &mut resolved);
+            let queued = self
+                .accumulator
+                .take_older(*sender, BootTime(Duration::MAX));
+            resolved.extend(
+                queued
+                    .into_iter()
+                    .map(|ticket| (ticket, Err(error.clone()))),
+            );
         }
         self.resolve(resolved);
     }
 
     /// With `stop_on_failure`, fails the batches that are certainly not stored after a failure.
-    fn give_up_unstored(&mut self) {
+    fn abort_unstored(&mut self) {
         let Some(error) = self.stopped.clone() else {
             return;
         };
         // Also abort the queues that became active before the close.
         self.activate();
         let mut resolved = Vec::new();
-        for lane in &self.active {
-            self.lanes[*lane].give_up_unstored(&error, &mut resolved);
-            let left = self.accumulator.take_older(*lane, BootTime(Duration::MAX));
-            resolved.extend(left.into_iter().map(|ticket| (ticket, Err(error.clone()))));
+        for sender in &self.active {
+            self.senders[*sender].abort_unstored(&error, &mut resolved);
+            let queued = self
+                .accumulator
+                .take_older(*sender, BootTime(Duration::MAX));
+            resolved.extend(
+                queued
+                    .into_iter()
+                    .map(|ticket| (ticket, Err(error.clone()))),
+            );
         }
         self.resolve(resolved);
     }
@@ -492,13 +510,13 @@ impl Driver {
         let oldest = BootTime(now.0.saturating_sub(timeout));
         let mut resolved = Vec::new();
         for index in &self.active {
-            let lane = &mut self.lanes[*index];
-            lane.expire(now, &mut resolved);
+            let sender = &mut self.senders[*index];
+            sender.expire(now, &mut resolved);
             let expired = self.accumulator.take_older(*index, oldest);
             resolved.extend(
                 expired
                     .into_iter()
-                    .map(|ticket| (ticket, lane.not_stored())),
+                    .map(|ticket| (ticket, sender.not_stored())),
             );
         }
         self.resolve(resolved);
@@ -541,10 +559,10 @@ impl Driver {
     }
 }
 
-/// The reason `pump_lane` stopped.
-enum Pumped {
+/// The reason `send_partition` stopped.
+enum SendOutcome {
     /// Nothing more to send, until this time if given.
-    Until(Option<BootTime>),
+    IdleUntil(Option<BootTime>),
     /// The stream has no flow-control credit left.
     NoCredit,
 }

@@ -26,12 +26,12 @@ impl Granted {
     /// producer has claimed the name in between.
     pub(super) fn follows(self, earlier: Identity) -> bool {
         let epoch = i32::from(self.identity.epoch);
-        let taken = match self.identity.id == earlier.id {
+        let epochs_used = match self.identity.id == earlier.id {
             true => epoch - i32::from(earlier.epoch),
             // The epochs were exhausted, or the cluster was restored and has forgotten the name.
             false => epoch + 1,
         };
-        (1..=self.requests).contains(&taken)
+        (1..=self.requests).contains(&epochs_used)
     }
 }
 
@@ -46,14 +46,14 @@ pub(super) async fn init_producer(
     loop {
         requests += 1;
         // Any broker can serve this. The leader is tried first because it has just responded.
-        let transport = brokers.reach(leader.take().as_deref()).await;
+        let transport = brokers.leader_transport(leader.take().as_deref()).await;
         let request = v1::InitProducerRequest {
             producer_name: producer_name.clone(),
         };
         let request = transport.unary(request);
         match transport.producer_service().init_producer(request).await {
-            Ok(answer) => {
-                let producer = answer.into_inner().producer.unwrap_or_default();
+            Ok(response) => {
+                let producer = response.into_inner().producer.unwrap_or_default();
                 let epoch = i16::try_from(producer.epoch)
                     .map_err(|_| Error::protocol("the epoch of a producer is a 16-bit number"))?;
                 let id = producer.id;
@@ -68,7 +68,7 @@ pub(super) async fn init_producer(
                 tracing::debug!(%error, "no producer identity yet");
             }
         }
-        tokio::time::sleep(backoff.next_pause()).await;
+        tokio::time::sleep(backoff.next_delay()).await;
     }
 }
 
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_gives_the_next_epoch_or_a_new_id_to_whoever_asks_alone() {
+    fn sole_owner_of_a_name_gets_the_next_epoch_or_a_new_id() {
         let identity = |(id, epoch)| Identity { id, epoch };
         let follows = |next, requests, earlier| {
             let granted = Granted {

@@ -8,14 +8,14 @@ use crate::producer::delivery::BatchDelivery;
 
 const START: BootTime = BootTime(Duration::from_secs(1000));
 
-fn lane() -> Lane {
+fn new_sender() -> PartitionSender {
     let backoff = Backoff::new(&ClientConfig::new("x"));
-    let mut lane = Lane::new("t".into(), 0, &ProducerConfig::new(), backoff);
-    assert!(lane.adopt(Identity { id: 1, epoch: 0 }));
-    lane
+    let mut sender = PartitionSender::new("t".into(), 0, &ProducerConfig::new(), backoff);
+    assert!(sender.adopt(Identity { id: 1, epoch: 0 }));
+    sender
 }
 
-fn draft(records: u32, created: BootTime) -> Draft {
+fn unsent_batch(records: u32, created: BootTime) -> UnsentBatch {
     let mut builder = BatchBuilder::new(Compression::None);
     for _ in 0..records {
         builder.push(&Record::default()).expect("it is small");
@@ -26,7 +26,7 @@ fn draft(records: u32, created: BootTime) -> Draft {
         held_bytes: 0,
         outcome,
     };
-    Draft {
+    UnsentBatch {
         ticket,
         content: Content::Records(builder),
         created,
@@ -34,20 +34,22 @@ fn draft(records: u32, created: BootTime) -> Draft {
 }
 
 /// Adds single-record batches and sends them as requests 0, 1, ...
-fn lane_with_sent(count: i64) -> Lane {
-    with_sent(lane(), count)
+fn sender_with_sent(count: i64) -> PartitionSender {
+    with_sent(new_sender(), count)
 }
 
-fn with_sent(mut lane: Lane, count: i64) -> Lane {
+fn with_sent(mut sender: PartitionSender, count: i64) -> PartitionSender {
     for request_seq in 0..count {
-        lane.push(draft(1, START)).expect("it can be encoded");
-        lane.to_send(START).expect("it is to be sent");
-        lane.sent(request_seq);
+        sender
+            .push(unsent_batch(1, START))
+            .expect("it can be encoded");
+        sender.to_send(START).expect("it is to be sent");
+        sender.on_sent(request_seq);
     }
-    lane
+    sender
 }
 
-fn refusal(reason: &str, retriable: bool) -> v1::PartitionAck {
+fn rejection(reason: &str, retriable: bool) -> v1::PartitionAck {
     let error = v1::Error {
         reason: reason.to_owned(),
         retriable,
@@ -60,12 +62,12 @@ fn refusal(reason: &str, retriable: bool) -> v1::PartitionAck {
 }
 
 /// Sends every ready batch and returns their (base sequence, window) pairs.
-fn send_all(lane: &mut Lane, now: BootTime) -> Vec<(i32, u32)> {
+fn send_all(sender: &mut PartitionSender, now: BootTime) -> Vec<(i32, u32)> {
     let mut sent = Vec::new();
-    while let Some(batch) = lane.to_send(now) {
+    while let Some(batch) = sender.to_send(now) {
         let sequence = batch.header().producer.expect("idempotent").base_sequence;
-        lane.sent(1000 + sent.len() as i64);
-        sent.push((sequence, lane.window()));
+        sender.on_sent(1000 + sent.len() as i64);
+        sent.push((sequence, sender.window()));
     }
     sent
 }
@@ -79,14 +81,16 @@ fn reasons(resolved: &[Resolved]) -> Vec<&str> {
 }
 
 #[test]
-fn after_the_highest_sequence_comes_zero() {
-    let mut lane = lane();
-    lane.next_sequence = i32::MAX - 1;
-    lane.front_sequence = i32::MAX - 1;
+fn sequence_wraps_to_zero() {
+    let mut sender = new_sender();
+    sender.next_sequence = i32::MAX - 1;
+    sender.front_sequence = i32::MAX - 1;
     for records in [1, 3, 1] {
-        lane.push(draft(records, START)).expect("it can be encoded");
+        sender
+            .push(unsent_batch(records, START))
+            .expect("it can be encoded");
     }
-    let sequences: Vec<_> = send_all(&mut lane, START)
+    let sequences: Vec<_> = send_all(&mut sender, START)
         .into_iter()
         .map(|(it, _)| it)
         .collect();
@@ -94,49 +98,53 @@ fn after_the_highest_sequence_comes_zero() {
 }
 
 #[test]
-fn nothing_is_sent_at_the_age_of_the_delivery_timeout() {
-    let mut lane = lane();
-    lane.push(draft(1, START)).expect("it can be encoded");
-    let late = START.after(lane.timeout);
-    assert!(lane.to_send(late).is_none());
+fn expired_batch_is_not_sent() {
+    let mut sender = new_sender();
+    sender
+        .push(unsent_batch(1, START))
+        .expect("it can be encoded");
+    let late = START.after(sender.timeout);
+    assert!(sender.to_send(late).is_none());
     let mut resolved = Vec::new();
-    lane.expire(late, &mut resolved);
+    sender.expire(late, &mut resolved);
     assert_eq!(reasons(&resolved), ["DELIVERY_TIMEOUT"]);
 }
 
 #[test]
-fn what_hangs_on_an_unanswered_batch_is_in_doubt_with_it() {
-    let mut lane = lane_with_sent(2);
-    let late = START.after(lane.timeout);
-    lane.push(draft(1, late)).expect("it can be encoded");
+fn batches_after_an_expired_outstanding_batch_are_also_in_doubt() {
+    let mut sender = sender_with_sent(2);
+    let late = START.after(sender.timeout);
+    sender
+        .push(unsent_batch(1, late))
+        .expect("it can be encoded");
     let mut resolved = Vec::new();
-    lane.expire(late, &mut resolved);
+    sender.expire(late, &mut resolved);
     assert_eq!(reasons(&resolved), ["OUTCOME_UNKNOWN", "OUTCOME_UNKNOWN"]);
-    assert!(lane.needs_identity(), "the sequence is in doubt too");
+    assert!(sender.needs_identity(), "the sequence is in doubt too");
     assert!(
-        !lane.adopt(Identity { id: 1, epoch: 0 }),
+        !sender.adopt(Identity { id: 1, epoch: 0 }),
         "not the same again"
     );
-    assert!(lane.adopt(Identity { id: 2, epoch: 0 }));
+    assert!(sender.adopt(Identity { id: 2, epoch: 0 }));
     assert_eq!(
-        send_all(&mut lane, late),
+        send_all(&mut sender, late),
         [(0, 1)],
         "the unsent batch is still sent"
     );
     resolved.clear();
-    lane.answered(0, v1::PartitionAck::default(), late, &mut resolved);
+    sender.on_response(0, v1::PartitionAck::default(), late, &mut resolved);
     assert!(resolved.is_empty(), "a late response changes nothing");
 }
 
 #[test]
-fn behind_a_refusal_a_lost_connection_leaves_no_doubt() {
-    let mut lane = lane_with_sent(3);
+fn disconnect_after_a_rejection_leaves_nothing_in_doubt() {
+    let mut sender = sender_with_sent(3);
     let mut resolved = Vec::new();
-    lane.answered(0, refusal("TIMESTAMP_AHEAD", false), START, &mut resolved);
-    lane.disconnected(START, &mut resolved);
+    sender.on_response(0, rejection("TIMESTAMP_AHEAD", false), START, &mut resolved);
+    sender.on_disconnect(START, &mut resolved);
     assert_eq!(reasons(&resolved), ["TIMESTAMP_AHEAD"]);
     assert_eq!(
-        send_all(&mut lane, START),
+        send_all(&mut sender, START),
         [(0, 1), (1, 1)],
         "they are renumbered"
     );
@@ -144,80 +152,80 @@ fn behind_a_refusal_a_lost_connection_leaves_no_doubt() {
 
 #[test]
 fn a_retry_waits_and_keeps_its_sequence() {
-    let mut lane = lane_with_sent(2);
+    let mut sender = sender_with_sent(2);
     let mut resolved = Vec::new();
-    lane.answered(
+    sender.on_response(
         0,
-        refusal("NOT_ENOUGH_REPLICAS", true),
+        rejection("NOT_ENOUGH_REPLICAS", true),
         START,
         &mut resolved,
     );
-    assert!(lane.to_send(START).is_none(), "the second is unanswered");
-    lane.answered(1, refusal("ORDER_BROKEN", false), START, &mut resolved);
-    let until = lane.paused_until(START).expect("it pauses");
-    assert!(lane.to_send(START).is_none());
-    assert_eq!(send_all(&mut lane, until), [(0, 1), (1, 1)]);
+    assert!(sender.to_send(START).is_none(), "the second is unanswered");
+    sender.on_response(1, rejection("ORDER_BROKEN", false), START, &mut resolved);
+    let until = sender.backoff_deadline(START).expect("it pauses");
+    assert!(sender.to_send(START).is_none());
+    assert_eq!(send_all(&mut sender, until), [(0, 1), (1, 1)]);
     assert!(resolved.is_empty());
 }
 
 #[test]
-fn an_unknown_outcome_is_tried_again_under_the_same_sequence() {
-    let mut lane = lane_with_sent(3);
+fn unknown_outcome_is_retried_with_the_same_sequence() {
+    let mut sender = sender_with_sent(3);
     let mut resolved = Vec::new();
-    lane.answered(0, refusal("OUTCOME_UNKNOWN", false), START, &mut resolved);
-    lane.answered(1, v1::PartitionAck::default(), START, &mut resolved);
-    lane.answered(2, refusal("NOT_LEADER", true), START, &mut resolved);
-    let until = lane.paused_until(START).expect("it pauses");
-    assert_eq!(send_all(&mut lane, until), [(0, 1), (1, 1), (2, 1)]);
+    sender.on_response(0, rejection("OUTCOME_UNKNOWN", false), START, &mut resolved);
+    sender.on_response(1, v1::PartitionAck::default(), START, &mut resolved);
+    sender.on_response(2, rejection("NOT_LEADER", true), START, &mut resolved);
+    let until = sender.backoff_deadline(START).expect("it pauses");
+    assert_eq!(send_all(&mut sender, until), [(0, 1), (1, 1), (2, 1)]);
     assert!(
         resolved.is_empty(),
         "a stored batch after one in doubt is resent"
     );
     for request_seq in 1000..1003 {
         let stored = v1::PartitionAck::default();
-        lane.answered(request_seq, stored, until, &mut resolved);
+        sender.on_response(request_seq, stored, until, &mut resolved);
     }
     assert_eq!(reasons(&resolved), ["stored"; 3]);
 }
 
 #[test]
-fn without_a_sequence_an_unknown_outcome_is_never_tried_again() {
+fn unknown_outcome_is_not_retried_without_idempotence() {
     let backoff = Backoff::new(&ClientConfig::new("x"));
     let config = ProducerConfig::new().idempotent(false);
-    let mut lane = with_sent(Lane::new("t".into(), 0, &config, backoff), 1);
+    let mut sender = with_sent(PartitionSender::new("t".into(), 0, &config, backoff), 1);
     let mut resolved = Vec::new();
-    lane.answered(0, refusal("OUTCOME_UNKNOWN", true), START, &mut resolved);
+    sender.on_response(0, rejection("OUTCOME_UNKNOWN", true), START, &mut resolved);
     assert_eq!(reasons(&resolved), ["OUTCOME_UNKNOWN"]);
-    assert!(lane.is_empty());
+    assert!(sender.is_empty());
 }
 
 #[test]
-fn behind_an_unknown_outcome_a_lost_connection_leaves_all_in_doubt() {
-    let mut lane = lane_with_sent(3);
+fn disconnect_after_an_unknown_outcome_leaves_all_in_doubt() {
+    let mut sender = sender_with_sent(3);
     let mut resolved = Vec::new();
-    lane.answered(0, refusal("OUTCOME_UNKNOWN", false), START, &mut resolved);
-    lane.disconnected(START, &mut resolved);
+    sender.on_response(0, rejection("OUTCOME_UNKNOWN", false), START, &mut resolved);
+    sender.on_disconnect(START, &mut resolved);
     assert!(resolved.is_empty());
-    lane.expire(START.after(lane.timeout), &mut resolved);
+    sender.expire(START.after(sender.timeout), &mut resolved);
     assert_eq!(reasons(&resolved), ["OUTCOME_UNKNOWN"; 3]);
 }
 
 #[test]
-fn behind_a_refusal_nothing_is_in_doubt_in_whatever_order_the_answers_come() {
-    let mut lane = lane_with_sent(2);
+fn nothing_after_a_rejection_is_in_doubt_in_any_response_order() {
+    let mut sender = sender_with_sent(2);
     let mut resolved = Vec::new();
-    lane.answered(1, refusal("OUTCOME_UNKNOWN", false), START, &mut resolved);
-    lane.answered(0, refusal("TIMESTAMP_AHEAD", false), START, &mut resolved);
+    sender.on_response(1, rejection("OUTCOME_UNKNOWN", false), START, &mut resolved);
+    sender.on_response(0, rejection("TIMESTAMP_AHEAD", false), START, &mut resolved);
     assert_eq!(reasons(&resolved), ["TIMESTAMP_AHEAD"]);
-    let until = lane.paused_until(START).expect("it pauses");
-    assert_eq!(send_all(&mut lane, until), [(0, 1)], "it is renumbered");
+    let until = sender.backoff_deadline(START).expect("it pauses");
+    assert_eq!(send_all(&mut sender, until), [(0, 1)], "it is renumbered");
 }
 
 #[test]
-fn behind_an_unknown_outcome_silence_leaves_all_in_doubt() {
-    let mut lane = lane_with_sent(2);
+fn timeout_after_an_unknown_outcome_leaves_all_in_doubt() {
+    let mut sender = sender_with_sent(2);
     let mut resolved = Vec::new();
-    lane.answered(0, refusal("OUTCOME_UNKNOWN", false), START, &mut resolved);
-    lane.expire(START.after(lane.timeout), &mut resolved);
+    sender.on_response(0, rejection("OUTCOME_UNKNOWN", false), START, &mut resolved);
+    sender.expire(START.after(sender.timeout), &mut resolved);
     assert_eq!(reasons(&resolved), ["OUTCOME_UNKNOWN"; 2]);
 }

@@ -15,9 +15,9 @@ use crate::task::Task;
 impl Driver {
     /// Applies the leader hint of an error, or schedules a lookup if the error suggests a leader
     /// change.
-    pub(super) fn doubt_leader_after(&mut self, lane: usize, error: &v1::Error) {
+    pub(super) fn check_leader_after(&mut self, sender: usize, error: &v1::Error) {
         match Error::from(error.clone()).leader() {
-            Some(leader) => self.accumulator.learn_leader(lane, leader),
+            Some(leader) => self.accumulator.set_leader(sender, leader),
             None => {
                 self.is_leader_unknown |= matches!(
                     error.reason.as_str(),
@@ -28,25 +28,25 @@ impl Driver {
     }
 
     /// Keeps looking up leaders while one is unknown or unreachable.
-    pub(super) fn search_leaders(&mut self, now: BootTime) {
+    pub(super) fn look_up_leaders(&mut self, now: BootTime) {
         let is_lost = |driver: &Driver| {
             driver
                 .links
                 .iter()
-                .any(|link| link.is_lost(&driver.brokers, now))
+                .any(|link| link.is_unreachable(&driver.brokers, now))
         };
         if !self.is_leader_unknown && !is_lost(self) {
-            self.leader_search = None;
+            self.leader_lookup = None;
             return;
         }
-        if self.leader_search.is_some() {
+        if self.leader_lookup.is_some() {
             return;
         }
-        self.leave_unused(now);
+        self.close_unused_links(now);
         if self.is_leader_unknown || is_lost(self) {
             let refresh = topics::refresh(self.brokers.clone(), Arc::clone(&self.accumulator));
-            self.leader_search = Some(Task::spawn(async move {
-                tokio::time::sleep(limits::LEADER_PAUSE).await;
+            self.leader_lookup = Some(Task::spawn(async move {
+                tokio::time::sleep(limits::LEADER_LOOKUP_INTERVAL).await;
                 refresh.await;
             }));
         }
@@ -54,16 +54,18 @@ impl Driver {
 
     /// Handles a finished lookup. Disconnects from a silent broker if its partitions have a new
     /// leader or a direct route.
-    pub(super) fn searched(&mut self) {
-        self.leader_search = None;
+    pub(super) fn on_leaders_looked_up(&mut self) {
+        self.leader_lookup = None;
         self.is_leader_unknown = false;
         let now = BootTime::now();
         for link in 0..self.links.len() {
-            let has_shortcut = self.links[link].stream().is_some_and(|it| it.has_shortcut);
+            let has_direct_route = self.links[link]
+                .stream()
+                .is_some_and(|it| it.has_direct_route);
             let leader = self.links[link].leader();
-            let is_deposed = |lane: &usize| self.accumulator.leader(*lane) != *leader;
-            let is_silent = self.links[link].silent_for(now) > limits::LEADER_SILENCE;
-            if is_silent && (has_shortcut || self.lanes_on(link).iter().any(is_deposed)) {
+            let is_deposed = |sender: &usize| self.accumulator.leader(*sender) != *leader;
+            let is_silent = self.links[link].silent_for(now) > limits::LEADER_SUSPECT_AFTER;
+            if is_silent && (has_direct_route || self.senders_on(link).iter().any(is_deposed)) {
                 tracing::warn!("a broker is not responding and another one is now the leader");
                 self.disconnect(link, Some(Duration::ZERO));
             }
@@ -71,9 +73,11 @@ impl Driver {
     }
 
     /// Closes unreachable links that no partition uses.
-    fn leave_unused(&mut self, now: BootTime) {
+    fn close_unused_links(&mut self, now: BootTime) {
         for link in 0..self.links.len() {
-            if self.links[link].is_lost(&self.brokers, now) && self.lanes_on(link).is_empty() {
+            if self.links[link].is_unreachable(&self.brokers, now)
+                && self.senders_on(link).is_empty()
+            {
                 self.links[link].close();
             }
         }

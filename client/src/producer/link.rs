@@ -22,7 +22,7 @@ pub(super) struct Link {
     /// Maps each outstanding request to its sender's index.
     routes: HashMap<i64, usize>,
     /// The last time the broker responded, or had no outstanding requests.
-    progress: BootTime,
+    last_progress: BootTime,
     backoff: Backoff,
     /// Out of credit until the next acknowledgement.
     pub(super) is_full: bool,
@@ -38,7 +38,7 @@ enum Connection {
 
 /// An event of a link.
 #[derive(Debug)]
-pub(super) enum News {
+pub(super) enum LinkEvent {
     Opened(Result<ProduceStream, Error>),
     Event(Event),
 }
@@ -49,7 +49,7 @@ impl Link {
             leader,
             connection: Connection::Idle,
             routes: HashMap::new(),
-            progress: BootTime::now(),
+            last_progress: BootTime::now(),
             backoff,
             is_full: false,
         }
@@ -71,19 +71,19 @@ impl Link {
     }
 
     /// Whether the link can accept a batch now.
-    pub(super) fn has_room(&self) -> bool {
+    pub(super) fn is_writable(&self) -> bool {
         matches!(self.connection, Connection::Open(_)) && !self.is_full
     }
 
-    /// Opens a stream after `pause`, retrying until it succeeds.
-    pub(super) fn open(&mut self, brokers: &Brokers, acks: Acks, pause: Duration) {
+    /// Opens a stream after `delay`, retrying until it succeeds.
+    pub(super) fn open(&mut self, brokers: &Brokers, acks: Acks, delay: Duration) {
         let (brokers, leader) = (brokers.clone(), self.leader.clone());
-        let open = ProduceStream::open(brokers, leader, acks, pause, self.backoff);
+        let open = ProduceStream::open(brokers, leader, acks, delay, self.backoff);
         self.connection = Connection::Opening(Task::spawn(open));
     }
 
     pub(super) fn opened(&mut self, stream: ProduceStream) {
-        self.progress = BootTime::now();
+        self.last_progress = BootTime::now();
         self.connection = Connection::Open(stream);
     }
 
@@ -91,25 +91,25 @@ impl Link {
     pub(super) fn close(&mut self) -> Duration {
         self.routes.clear();
         self.connection = Connection::Idle;
-        self.backoff.next_pause()
+        self.backoff.next_delay()
     }
 
     /// Records an outstanding request.
-    pub(super) fn sent(&mut self, request_seq: i64, lane: usize, now: BootTime) {
+    pub(super) fn sent(&mut self, request_seq: i64, sender: usize, now: BootTime) {
         if self.routes.is_empty() {
-            self.progress = now;
+            self.last_progress = now;
         }
-        self.routes.insert(request_seq, lane);
+        self.routes.insert(request_seq, sender);
     }
 
     /// Records that the broker has responded.
-    pub(super) fn heard(&mut self, now: BootTime) {
-        self.progress = now;
+    pub(super) fn record_progress(&mut self, now: BootTime) {
+        self.last_progress = now;
         self.backoff.reset();
     }
 
     /// Removes an outstanding request and returns its sender's index.
-    pub(super) fn answered(&mut self, request_seq: i64) -> Option<usize> {
+    pub(super) fn complete(&mut self, request_seq: i64) -> Option<usize> {
         self.routes.remove(&request_seq)
     }
 
@@ -117,15 +117,15 @@ impl Link {
     pub(super) fn silent_for(&self, now: BootTime) -> Duration {
         match self.routes.is_empty() {
             true => Duration::ZERO,
-            false => now.since(self.progress),
+            false => now.since(self.last_progress),
         }
     }
 
     /// Whether the broker seems unreachable, so that leadership may have moved.
-    pub(super) fn is_lost(&self, brokers: &Brokers, now: BootTime) -> bool {
+    pub(super) fn is_unreachable(&self, brokers: &Brokers, now: BootTime) -> bool {
         let is_opening = matches!(self.connection, Connection::Opening(_));
-        (is_opening || self.silent_for(now) > limits::LEADER_SILENCE)
-            && (self.leader.is_some() || brokers.are_several())
+        (is_opening || self.silent_for(now) > limits::LEADER_SUSPECT_AFTER)
+            && (self.leader.is_some() || brokers.has_multiple())
     }
 
     /// Returns the delay before the next stream once a draining stream has no outstanding requests.
@@ -133,14 +133,14 @@ impl Link {
         self.stream()?.drained()
     }
 
-    pub(super) fn poll_news(&mut self, context: &mut Context<'_>) -> Poll<News> {
+    pub(super) fn poll_event(&mut self, context: &mut Context<'_>) -> Poll<LinkEvent> {
         match &mut self.connection {
             Connection::Idle => Poll::Pending,
             Connection::Opening(task) => {
                 let opened = Pin::new(task).poll(context);
-                opened.map(|opened| News::Opened(opened.unwrap_or(Err(Error::Closed))))
+                opened.map(|opened| LinkEvent::Opened(opened.unwrap_or(Err(Error::Closed))))
             }
-            Connection::Open(stream) => stream.poll_event(context).map(News::Event),
+            Connection::Open(stream) => stream.poll_event(context).map(LinkEvent::Event),
         }
     }
 }

@@ -5,9 +5,9 @@ mod config;
 mod delivery;
 mod driver;
 mod identity;
-mod lane;
 mod leaders;
 mod link;
+mod partition_sender;
 mod queue;
 mod stream;
 mod topics;
@@ -118,7 +118,7 @@ impl Producer {
         let bytes = queue::encoded_size_max(&record);
         let accumulator = &self.inner.accumulator;
         let permit = accumulator.reserve(bytes).await?;
-        self.hand_over(&topic, permit, || {
+        self.enqueue(&topic, permit, || {
             accumulator.push(&topic, partition, &record, bytes)
         })
         .await
@@ -142,7 +142,7 @@ impl Producer {
         let accumulator = &self.inner.accumulator;
         let permit = accumulator.reserve(batch.bytes().len()).await?;
         let push = || accumulator.push_batch(&topic, partition, batch.clone());
-        self.hand_over(&topic, permit, push).await
+        self.enqueue(&topic, permit, push).await
     }
 
     /// Sends all buffered records immediately, and waits until each record submitted before this
@@ -173,7 +173,7 @@ impl Producer {
 
     /// Calls `push`, looking up the topic first if necessary. On success, the reserved bytes stay
     /// reserved until the batch is resolved.
-    async fn hand_over<T>(
+    async fn enqueue<T>(
         &self,
         topic: &Arc<str>,
         reserved: SemaphorePermit<'_>,
@@ -193,8 +193,8 @@ impl Producer {
                 }
                 Err(PushError::UnknownTopic) => {}
                 // The partition may have been added since the last lookup.
-                Err(PushError::Refused(Error::NoSuchPartition { .. })) if !looked_up => {}
-                Err(PushError::Refused(error)) => return Err(error),
+                Err(PushError::Rejected(Error::NoSuchPartition { .. })) if !looked_up => {}
+                Err(PushError::Rejected(error)) => return Err(error),
             }
             topics::look_up(brokers, Backoff::new(client), accumulator, topic).await?;
             looked_up = true;

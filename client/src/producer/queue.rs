@@ -22,7 +22,7 @@ const HEADER_OVERHEAD_BYTES: usize = 10;
 pub(super) struct Queue {
     pub(super) topic: Arc<str>,
     pub(super) partition: u32,
-    pub(super) closed: VecDeque<Draft>,
+    pub(super) closed: VecDeque<UnsentBatch>,
     pub(super) open: Option<OpenBatch>,
 }
 
@@ -36,7 +36,7 @@ pub(super) struct OpenBatch {
 
 /// A closed batch that has not been sent yet.
 #[derive(Debug)]
-pub(super) struct Draft {
+pub(super) struct UnsentBatch {
     pub(super) ticket: Ticket,
     pub(super) content: Content,
     pub(super) created: BootTime,
@@ -79,10 +79,14 @@ pub(super) struct TopicState {
 impl TopicState {
     /// Sticky partitioner for records without a key: keeps the current partition while the record
     /// fits its open batch, then moves to the next. Batches stay large and are spread evenly.
-    pub(super) fn stick(&mut self, queues: &[Queue], has_room: impl Fn(&OpenBatch) -> bool) -> u32 {
+    pub(super) fn sticky_partition(
+        &mut self,
+        queues: &[Queue],
+        fits: impl Fn(&OpenBatch) -> bool,
+    ) -> u32 {
         let queue = *self.queue_mut(self.sticky);
         let open = queue.and_then(|queue| queues[queue].open.as_ref());
-        if !open.is_some_and(has_room) {
+        if !open.is_some_and(fits) {
             self.sticky = (self.sticky + 1) % self.partitions;
         }
         self.sticky
@@ -101,7 +105,7 @@ impl TopicState {
 impl Queue {
     /// Closes the open batch, if any.
     pub(super) fn close(&mut self) {
-        self.closed.extend(self.open.take().map(|open| Draft {
+        self.closed.extend(self.open.take().map(|open| UnsentBatch {
             ticket: open.ticket,
             content: Content::Records(open.builder),
             created: open.created,

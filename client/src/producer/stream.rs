@@ -33,7 +33,7 @@ pub(super) enum Event {
     /// The broker is shutting down: wait for outstanding batches, then reconnect after this delay.
     Draining(Duration),
     /// The stream is forwarded through another broker, and the leader is now reachable directly.
-    Shortcut,
+    DirectRouteReady,
     /// The stream has ended.
     Ended(Error),
 }
@@ -51,36 +51,36 @@ pub(super) struct ProduceStream {
     /// The reconnect delay, set when the stream is about to be replaced. Nothing more is sent.
     draining: Option<Duration>,
     /// A direct stream to the leader will replace it.
-    pub(super) has_shortcut: bool,
+    pub(super) has_direct_route: bool,
     /// Reads responses as they arrive. Otherwise their small frames would exhaust h2's budget for
     /// unread frames.
-    _drain: Task<()>,
+    _reader: Task<()>,
 }
 
 impl ProduceStream {
-    /// Opens a stream to a leader after `pause`, retrying transient failures.
+    /// Opens a stream to a leader after `delay`, retrying transient failures.
     pub(super) async fn open(
         brokers: Brokers,
         leader: Leader,
         acks: Acks,
-        pause: Duration,
+        delay: Duration,
         mut backoff: Backoff,
     ) -> Result<ProduceStream, Error> {
-        let mut pause = pause;
+        let mut delay = delay;
         loop {
-            tokio::time::sleep(std::mem::take(&mut pause)).await;
-            let transport = brokers.reach(leader.as_deref()).await;
-            let shortcut = || brokers.shortcut(&transport, leader.as_deref());
+            tokio::time::sleep(std::mem::take(&mut delay)).await;
+            let transport = brokers.leader_transport(leader.as_deref()).await;
+            let direct_route = || brokers.direct_route_ready(&transport, leader.as_deref());
             let opened = tokio::select! {
-                opened = ProduceStream::open_once(&transport, acks, shortcut()) => opened,
-                () = shortcut() => continue,
+                opened = ProduceStream::open_once(&transport, acks, direct_route()) => opened,
+                () = direct_route() => continue,
             };
             match opened {
                 // The connection broke in the meantime and now leads to another broker.
-                Ok(_) if !brokers.is_to(&transport, leader.as_deref()) => {}
+                Ok(_) if !brokers.still_reaches(&transport, leader.as_deref()) => {}
                 Err(error) if error.is_transient() => {
                     tracing::debug!(%error, "no produce stream yet");
-                    pause = backoff.next_pause();
+                    delay = backoff.next_delay();
                 }
                 result => return result,
             }
@@ -90,7 +90,7 @@ impl ProduceStream {
     async fn open_once(
         transport: &Transport,
         acks: Acks,
-        shortcut: impl Future<Output = ()> + Send + 'static,
+        direct_route: impl Future<Output = ()> + Send + 'static,
     ) -> Result<ProduceStream, Error> {
         let (requests, receiver) = mpsc::unbounded_channel();
         let open = v1::ProduceStreamOpen {
@@ -101,13 +101,13 @@ impl ProduceStream {
             message: Some(Request::Open(open)),
         };
         requests.send(open).expect("the receiver is still alive");
-        let (mut answers, opened) = transport
+        let (mut responses, opened) = transport
             .opening(async {
                 let receiver = UnboundedReceiverStream::new(receiver);
-                let mut answers: Receiving<v1::ProduceStreamResponse> =
+                let mut responses: Receiving<v1::ProduceStreamResponse> =
                     transport.stream(PRODUCE_STREAM, receiver).await?;
-                let opened = answers.message().await?;
-                Ok((answers, opened))
+                let opened = responses.message().await?;
+                Ok((responses, opened))
             })
             .await?;
         let Some(Response::Opened(opened)) = opened.and_then(|opened| opened.message) else {
@@ -117,12 +117,12 @@ impl ProduceStream {
         };
         let (sender, events) = mpsc::channel(EVENTS_MAX);
         let transport = transport.clone();
-        let drain = Task::spawn(async move {
-            let mut shortcut = pin!(shortcut.fuse());
+        let reader = Task::spawn(async move {
+            let mut direct_route = pin!(direct_route.fuse());
             loop {
                 let event = tokio::select! {
-                    event = next_event(&transport, &mut answers) => event,
-                    () = &mut shortcut => Event::Shortcut,
+                    event = next_event(&transport, &mut responses) => event,
+                    () = &mut direct_route => Event::DirectRouteReady,
                 };
                 let last = matches!(event, Event::Ended(_));
                 if sender.send(event).await.is_err() || last {
@@ -136,8 +136,8 @@ impl ProduceStream {
             credit_bytes: opened.credit_bytes,
             outstanding_bytes: 0,
             draining: None,
-            has_shortcut: false,
-            _drain: drain,
+            has_direct_route: false,
+            _reader: reader,
         })
     }
 
@@ -174,9 +174,9 @@ impl ProduceStream {
         self.outstanding_bytes = self.outstanding_bytes.saturating_sub(bytes.max(0)).max(0);
     }
 
-    /// Stops sending. The next stream opens `pause` after the last acknowledgement.
-    pub(super) fn drain(&mut self, pause: Duration) {
-        self.draining = Some(pause);
+    /// Stops sending. The next stream opens `delay` after the last acknowledgement.
+    pub(super) fn drain(&mut self, delay: Duration) {
+        self.draining = Some(delay);
     }
 
     /// Returns the delay before the next stream once a draining stream has no outstanding batches.
@@ -187,18 +187,18 @@ impl ProduceStream {
 
 async fn next_event(
     transport: &Transport,
-    answers: &mut Receiving<v1::ProduceStreamResponse>,
+    responses: &mut Receiving<v1::ProduceStreamResponse>,
 ) -> Event {
-    let message = match answers.message().await {
-        Ok(Some(answer)) => answer.message,
+    let message = match responses.message().await {
+        Ok(Some(response)) => response.message,
         Ok(None) => return Event::Ended(Error::protocol("the broker ended the stream")),
         Err(status) => return Event::Ended(transport.error(status)),
     };
     match message {
         Some(Response::Acks(acks)) => Event::Acks(acks),
         Some(Response::Draining(draining)) => {
-            let pause_ms = u64::try_from(draining.reconnect_after_ms).unwrap_or(0);
-            Event::Draining(Duration::from_millis(pause_ms))
+            let delay_ms = u64::try_from(draining.reconnect_after_ms).unwrap_or(0);
+            Event::Draining(Duration::from_millis(delay_ms))
         }
         Some(Response::Opened(_)) | None => Event::Ended(Error::protocol(
             "a produce stream holds neither acks nor draining",

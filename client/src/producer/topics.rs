@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use super::accumulator::{Accumulator, FoundTopic};
+use super::accumulator::{Accumulator, TopicInfo};
 use crate::admin::Admin;
 use crate::backoff::Backoff;
 use crate::brokers::{Brokers, leaders};
@@ -12,13 +12,13 @@ use crate::error::Error;
 use crate::limits;
 use crate::types::{Broker, TopicMetadata};
 
-impl FoundTopic {
-    fn read(brokers: &[Broker], topic: &TopicMetadata) -> Result<FoundTopic, Error> {
+impl TopicInfo {
+    fn from_metadata(brokers: &[Broker], topic: &TopicMetadata) -> Result<TopicInfo, Error> {
         if topic.partitions.is_empty() {
             let name = &topic.name;
             return Err(Error::protocol(format!("{name} has no partitions")));
         }
-        Ok(FoundTopic {
+        Ok(TopicInfo {
             full_name: topic.name.as_str().into(),
             batch_bytes_max: usize::try_from(topic.message_bytes_max).unwrap_or(0),
             leaders: leaders(brokers, topic),
@@ -37,12 +37,12 @@ pub(super) async fn look_up(
     loop {
         match look_up_once(brokers, accumulator, topic).await {
             Err(error) if error.is_transient() => {
-                let pause = backoff.next_pause();
+                let delay = backoff.next_delay();
                 let waited = BootTime::now().since(started);
-                if waited + pause > accumulator.config().delivery_timeout {
+                if waited + delay > accumulator.config().delivery_timeout {
                     return Err(error);
                 }
-                tokio::time::sleep(pause).await;
+                tokio::time::sleep(delay).await;
             }
             result => return result,
         }
@@ -55,12 +55,12 @@ async fn look_up_once(
     topic: &Arc<str>,
 ) -> Result<(), Error> {
     let metadata = Admin::new(brokers.clone()).metadata(&[topic]).await?;
-    let Some(found) = metadata.topics.first() else {
+    let Some(entry) = metadata.topics.first() else {
         return Err(Error::NoSuchTopic {
             topic: topic.to_string(),
         });
     };
-    accumulator.learn_topic(topic, FoundTopic::read(&metadata.brokers, found)?);
+    accumulator.update_topic(topic, TopicInfo::from_metadata(&metadata.brokers, entry)?);
     Ok(())
 }
 
@@ -80,8 +80,9 @@ pub(super) async fn refresh(brokers: Brokers, accumulator: Arc<Accumulator>) {
         let found: HashMap<_, _> = metadata.topics.iter().map(|it| (&*it.name, it)).collect();
         for (topic, full_name) in topics {
             let found = found.get(&**full_name);
-            if let Some(Ok(found)) = found.map(|it| FoundTopic::read(&metadata.brokers, it)) {
-                accumulator.learn_topic(topic, found);
+            if let Some(Ok(found)) = found.map(|it| TopicInfo::from_metadata(&metadata.brokers, it))
+            {
+                accumulator.update_topic(topic, found);
             }
         }
     }

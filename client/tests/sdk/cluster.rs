@@ -9,13 +9,13 @@ use headwater_client::{
 use headwater_wait::{Wait, observe};
 use tokio::time::timeout;
 
-use crate::fake::{self, Fake, Fault};
+use crate::fake::{self, FakeBroker, Fault};
 
 const PARTITIONS: usize = 6;
 
 /// Three brokers, each of which leads two partitions of `t`.
-async fn cluster() -> [Fake; 3] {
-    let first = Fake::start(PARTITIONS).await;
+async fn cluster() -> [FakeBroker; 3] {
+    let first = FakeBroker::start(PARTITIONS).await;
     let brokers = [first.join().await, first.join().await];
     let [second, third] = brokers;
     second.lead([1, 4]);
@@ -35,7 +35,7 @@ async fn send(producer: &Producer, from: usize, count: usize) -> Vec<Delivery> {
     deliveries
 }
 
-async fn stored(deliveries: Vec<Delivery>) {
+async fn await_stored(deliveries: Vec<Delivery>) {
     let all = timeout(Duration::from_secs(20), join_all(deliveries));
     for delivery in all.await.expect("in time") {
         delivery.expect("it is stored");
@@ -43,7 +43,7 @@ async fn stored(deliveries: Vec<Delivery>) {
 }
 
 /// Asserts that each partition holds exactly `count` records, in order.
-fn check(fake: &Fake, count: usize) {
+fn check(fake: &FakeBroker, count: usize) {
     let expected: Vec<_> = (0..count).map(|index| index.to_string()).collect();
     for partition in 0..PARTITIONS {
         assert_eq!(fake.values(partition), expected, "partition {partition}");
@@ -72,7 +72,7 @@ async fn read(consumer: &mut Consumer, count: usize) -> Vec<Vec<String>> {
 async fn records_go_to_the_leaders_of_their_partitions() {
     let brokers = cluster().await;
     let producer = producer(&brokers[0].client());
-    stored(send(&producer, 0, 20).await).await;
+    await_stored(send(&producer, 0, 20).await).await;
     check(&brokers[0], 20);
     let state = brokers[0].state();
     assert_eq!(state.arrivals.len(), 20 * PARTITIONS, "none came twice");
@@ -81,7 +81,7 @@ async fn records_go_to_the_leaders_of_their_partitions() {
 
 /// As behind one forwarded port: the leaders' addresses are unreachable or lead to another broker.
 #[tokio::test]
-async fn leaders_out_of_reach_are_served_through_the_first_broker() {
+async fn unreachable_leaders_are_served_through_the_bootstrap_broker() {
     let brokers = cluster().await;
     {
         let first = brokers[0].address.to_string();
@@ -93,7 +93,7 @@ async fn leaders_out_of_reach_are_served_through_the_first_broker() {
         ];
     }
     let client = brokers[0].client();
-    stored(send(&producer(&client), 0, 20).await).await;
+    await_stored(send(&producer(&client), 0, 20).await).await;
     check(&brokers[0], 20);
     let consumer = client.consumer().topic("t", Position::Earliest);
     let mut consumer = consumer.build().await.expect("it is there");
@@ -107,24 +107,28 @@ async fn leaders_out_of_reach_are_served_through_the_first_broker() {
 }
 
 #[tokio::test]
-async fn a_single_broker_is_asked_for_metadata_once() {
-    let fake = Fake::start(PARTITIONS).await;
+async fn single_broker_needs_one_metadata_request() {
+    let fake = FakeBroker::start(PARTITIONS).await;
     let producer = producer(&fake.client());
-    stored(send(&producer, 0, 20).await).await;
+    await_stored(send(&producer, 0, 20).await).await;
     let state = fake.state();
     assert_eq!((state.next_stream, state.metadata_requests), (1, 1));
 }
 
 #[tokio::test]
-async fn records_follow_a_leader_that_moves_whatever_else_breaks() {
+async fn records_follow_leader_changes_despite_faults() {
     let brokers = cluster().await;
     let producer = producer(&brokers[0].client());
     let mut deliveries = Vec::new();
-    let unknown = Fault::Refuse {
+    let unknown = Fault::Reject {
         reason: "OUTCOME_UNKNOWN",
         retriable: false,
     };
-    let faults = [Fault::CutAfter, Fault::CutBefore, unknown];
+    let faults = [
+        Fault::DisconnectAfterAppend,
+        Fault::DisconnectBeforeAppend,
+        unknown,
+    ];
     for round in 0..12 {
         let fault = faults[round % 3].clone();
         let later = std::iter::repeat_n(Fault::None, round * 3);
@@ -133,15 +137,15 @@ async fn records_follow_a_leader_that_moves_whatever_else_breaks() {
         brokers[round % 3].lead([round % PARTITIONS, (round + 1) % PARTITIONS]);
         tokio::task::yield_now().await;
     }
-    stored(deliveries).await;
+    await_stored(deliveries).await;
     check(&brokers[0], 120);
 }
 
 #[tokio::test]
-async fn what_a_dead_leader_has_not_answered_is_stored_once_by_the_next() {
+async fn batches_unacknowledged_by_a_dead_leader_are_stored_once_by_the_next() {
     let [first, mut second, third] = cluster().await;
     let producer = producer(&first.client());
-    stored(send(&producer, 0, 1).await).await;
+    await_stored(send(&producer, 0, 1).await).await;
     first.hold_acks(true);
     let deliveries = send(&producer, 1, 10).await;
     let all = |state: &fake::State| state.arrivals.len() == 11 * PARTITIONS;
@@ -155,17 +159,17 @@ async fn what_a_dead_leader_has_not_answered_is_stored_once_by_the_next() {
         })
         .await;
     third.lead([1, 4]);
-    stored(deliveries).await;
-    stored(send(&producer, 11, 1).await).await;
+    await_stored(deliveries).await;
+    await_stored(send(&producer, 11, 1).await).await;
     check(&first, 12);
 }
 
 #[tokio::test]
-async fn the_first_broker_may_die() {
+async fn bootstrap_broker_may_die() {
     let [mut first, second, third] = cluster().await;
     let client = first.client();
     let producer = producer(&client);
-    stored(send(&producer, 0, 1).await).await;
+    await_stored(send(&producer, 0, 1).await).await;
     let mut consumer = client.consumer().topic("t", Position::Earliest);
     consumer = consumer.refresh_interval(Duration::from_secs(3600));
     let mut consumer = consumer.build().await.expect("it is there");
@@ -173,7 +177,7 @@ async fn the_first_broker_may_die() {
     first.stop().await;
     second.lead([0]);
     third.lead([3]);
-    stored(send(&producer, 1, 5).await).await;
+    await_stored(send(&producer, 1, 5).await).await;
     check(&second, 6);
     let values = read(&mut consumer, 5 * PARTITIONS).await;
     assert_eq!(values, vec![["1", "2", "3", "4", "5"]; PARTITIONS]);
@@ -185,13 +189,13 @@ async fn the_first_broker_may_die() {
 async fn an_unknown_outcome_is_resolved_by_the_next_leader() {
     let [first, second, third] = cluster().await;
     let producer = producer(&second.client());
-    first.set_faults([Fault::Refuse {
+    first.set_faults([Fault::Reject {
         reason: "OUTCOME_UNKNOWN",
         retriable: false,
     }]);
     let deliveries = send(&producer, 0, 3).await;
     third.lead(0..PARTITIONS);
-    stored(deliveries).await;
+    await_stored(deliveries).await;
     check(&first, 3);
 }
 
@@ -212,14 +216,14 @@ async fn the_delivery_timeout_bounds_the_search_for_a_leader() {
 }
 
 #[tokio::test]
-async fn consumers_read_each_partition_from_its_leader_and_go_on_where_they_were() {
+async fn consumer_follows_leader_changes_and_keeps_its_position() {
     let brokers = cluster().await;
     let client = brokers[0].client();
     let producer = producer(&client);
     let consumer = client.consumer().topic("t", Position::Earliest);
     let mut consumer = consumer.build().await.expect("it is there");
     for round in 0..6 {
-        stored(send(&producer, round, 1).await).await;
+        await_stored(send(&producer, round, 1).await).await;
         let values = read(&mut consumer, PARTITIONS).await;
         assert_eq!(values, vec![[round.to_string()]; PARTITIONS]);
         brokers[round % 3].lead([round, (round + 1) % PARTITIONS]);
@@ -230,7 +234,7 @@ async fn consumers_read_each_partition_from_its_leader_and_go_on_where_they_were
 async fn a_consumer_with_an_end_reaches_it_on_all_brokers() {
     let brokers = cluster().await;
     let client = brokers[0].client();
-    stored(send(&producer(&client), 0, 7).await).await;
+    await_stored(send(&producer(&client), 0, 7).await).await;
     let consumer = client.consumer().topic("t", Position::LastN(5));
     let mut consumer = consumer.until_latest(true).build().await.expect("there");
     let values = read(&mut consumer, 5 * PARTITIONS).await;
@@ -270,8 +274,8 @@ async fn a_member_joins_its_group_at_the_coordinator_and_follows_it() {
 }
 
 #[tokio::test]
-async fn a_broker_that_takes_connections_and_says_nothing_is_passed_over() {
-    let fake = Fake::start(1).await;
+async fn broker_that_accepts_but_never_responds_is_skipped() {
+    let fake = FakeBroker::start(1).await;
     let frozen = tokio::net::TcpListener::bind("127.0.0.1:0")
         .await
         .expect("a port is free");
@@ -284,7 +288,7 @@ async fn a_broker_that_takes_connections_and_says_nothing_is_passed_over() {
 }
 
 /// A client whose timeouts are too long to end the wait for a frozen broker.
-fn patient_client(broker: &Fake) -> Client {
+fn long_timeout_client(broker: &FakeBroker) -> Client {
     let mut config = broker.config();
     config.request_timeout = Duration::from_secs(100);
     config.keepalive_interval = Duration::from_secs(100);
@@ -292,9 +296,9 @@ fn patient_client(broker: &Fake) -> Client {
 }
 
 /// A producer and a consumer of `t` that have passed one record through each partition.
-async fn at_work(client: &Client) -> (Producer, Consumer) {
+async fn active_clients(client: &Client) -> (Producer, Consumer) {
     let producer = producer(client);
-    stored(send(&producer, 0, 1).await).await;
+    await_stored(send(&producer, 0, 1).await).await;
     let consumer = client.consumer().topic("t", Position::Earliest);
     let consumer = consumer.refresh_interval(Duration::from_secs(3600));
     let mut consumer = consumer.build().await.expect("it is there");
@@ -303,7 +307,7 @@ async fn at_work(client: &Client) -> (Producer, Consumer) {
 }
 
 /// Three brokers. Clients cannot reach the second, but the first forwards to it.
-async fn cluster_with_an_unreachable_broker() -> [Fake; 3] {
+async fn cluster_with_an_unreachable_broker() -> [FakeBroker; 3] {
     let mut brokers = cluster().await;
     brokers[1].stop().await;
     brokers[1].state().stopped.clear();
@@ -313,10 +317,10 @@ async fn cluster_with_an_unreachable_broker() -> [Fake; 3] {
 #[tokio::test]
 async fn clients_leave_a_frozen_leader_for_its_successor() {
     let [first, second, third] = cluster().await;
-    let (producer, mut consumer) = at_work(&patient_client(&first)).await;
+    let (producer, mut consumer) = active_clients(&long_timeout_client(&first)).await;
     second.freeze().await;
     third.lead([1, 4]);
-    stored(send(&producer, 1, 1).await).await;
+    await_stored(send(&producer, 1, 1).await).await;
     assert_eq!(read(&mut consumer, PARTITIONS).await, [["1"]; PARTITIONS]);
 }
 
@@ -324,26 +328,26 @@ async fn clients_leave_a_frozen_leader_for_its_successor() {
 async fn clients_leave_a_frozen_broker_that_forwards_for_them() {
     let [first, mut second, third] = cluster_with_an_unreachable_broker().await;
     third.lead([0, 3]);
-    let (producer, mut consumer) = at_work(&patient_client(&first)).await;
+    let (producer, mut consumer) = active_clients(&long_timeout_client(&first)).await;
     first.freeze().await;
     let deliveries = send(&producer, 1, 1).await;
-    second.start_again().await;
-    stored(deliveries).await;
+    second.restart().await;
+    await_stored(deliveries).await;
     check(&third, 2);
     assert_eq!(read(&mut consumer, PARTITIONS).await, [["1"]; PARTITIONS]);
 }
 
 #[tokio::test]
-async fn a_producer_goes_to_a_leader_that_becomes_reachable() {
+async fn producer_switches_to_a_leader_that_becomes_reachable() {
     let [first, mut second, _third] = cluster_with_an_unreachable_broker().await;
     let producer = producer(&first.client());
-    stored(send(&producer, 0, 1).await).await;
+    await_stored(send(&producer, 0, 1).await).await;
     let streams = first.state().next_stream;
-    second.start_again().await;
+    second.restart().await;
     let mut sent = 1;
     let moved = async {
         while first.state().next_stream == streams {
-            stored(send(&producer, sent, 1).await).await;
+            await_stored(send(&producer, sent, 1).await).await;
             sent += 1;
         }
     };
@@ -363,11 +367,11 @@ async fn a_producer_without_a_leader_does_not_wait_for_a_frozen_broker() {
     let [first, second, third] = cluster().await;
     third.lead([0, 3]);
     let address = std::mem::take(&mut first.state().brokers[1]);
-    let producer = producer(&patient_client(&first));
-    stored(send(&producer, 0, 1).await).await;
+    let producer = producer(&long_timeout_client(&first));
+    await_stored(send(&producer, 0, 1).await).await;
     first.freeze().await;
     first.state().brokers[1] = address;
-    stored(send(&producer, 1, 1).await).await;
+    await_stored(send(&producer, 1, 1).await).await;
     check(&second, 2);
 }
 
@@ -375,9 +379,9 @@ async fn a_producer_without_a_leader_does_not_wait_for_a_frozen_broker() {
 async fn a_consumer_without_a_leader_does_not_wait_for_a_frozen_broker() {
     let [first, _second, third] = cluster().await;
     third.lead([0, 3]);
-    stored(send(&producer(&third.client()), 0, 1).await).await;
+    await_stored(send(&producer(&third.client()), 0, 1).await).await;
     let address = std::mem::take(&mut first.state().brokers[1]);
-    let consumer = patient_client(&first)
+    let consumer = long_timeout_client(&first)
         .consumer()
         .topic("t", Position::Earliest);
     let consumer = consumer.refresh_interval(Duration::from_secs(3600));
@@ -390,23 +394,23 @@ async fn a_consumer_without_a_leader_does_not_wait_for_a_frozen_broker() {
 #[tokio::test]
 async fn a_producer_gets_its_id_while_the_first_broker_is_frozen() {
     let [first, _second, third] = cluster().await;
-    let producer = producer(&patient_client(&first));
+    let producer = producer(&long_timeout_client(&first));
     // The producer looks up the topic but sends nothing.
     let record = ProducerRecord::new("t", "").partition(PARTITIONS as u32);
     assert!(producer.send(record).await.is_err());
     first.freeze().await;
     third.lead([0, 3]);
-    stored(send(&producer, 0, 1).await).await;
+    await_stored(send(&producer, 0, 1).await).await;
     check(&third, 1);
 }
 
 #[tokio::test]
-async fn another_cluster_at_an_advertised_address_is_not_believed() {
+async fn other_cluster_at_an_advertised_address_is_ignored() {
     let [first, _second, _third] = cluster().await;
-    let stranger = Fake::start(PARTITIONS).await;
-    stranger.state().cluster_id = "theirs".to_owned();
-    first.state().brokers[1] = stranger.address.to_string();
-    let admin = patient_client(&first).admin();
+    let other_cluster = FakeBroker::start(PARTITIONS).await;
+    other_cluster.state().cluster_id = "theirs".to_owned();
+    first.state().brokers[1] = other_cluster.address.to_string();
+    let admin = long_timeout_client(&first).admin();
     admin.metadata(&["t"]).await.expect("it knows");
     first.freeze().await;
     let metadata = admin.metadata(&["t"]).await.expect("the third answers");
@@ -414,7 +418,7 @@ async fn another_cluster_at_an_advertised_address_is_not_believed() {
 }
 
 #[tokio::test]
-async fn any_of_several_addresses_will_do() {
+async fn any_configured_address_can_bootstrap() {
     let [mut first, second, _third] = cluster().await;
     let endpoint = format!("{},{}", first.address, second.address);
     first.stop().await;

@@ -12,7 +12,7 @@ use headwater_wait::Wait;
 use tokio::time::timeout;
 use tonic::{Code, Status};
 
-use crate::fake::Fake;
+use crate::fake::FakeBroker;
 
 /// Appends batches of three records with the value `p/offset` and a timestamp derived from the
 /// offset.
@@ -85,7 +85,7 @@ async fn next(consumer: &mut Consumer) -> Result<Vec<u64>, Error> {
 
 #[tokio::test]
 async fn a_whole_topic_is_read_to_its_end() {
-    let fake = Fake::start(3).await;
+    let fake = FakeBroker::start(3).await;
     let client = fake.client();
     fill(&client, 0, 4).await;
     fill(&client, 2, 2).await;
@@ -102,8 +102,8 @@ async fn a_whole_topic_is_read_to_its_end() {
 }
 
 #[tokio::test]
-async fn every_position_starts_where_it_says() {
-    let fake = Fake::start(1).await;
+async fn every_position_resolves_to_its_offset() {
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill(&client, 0, 4).await;
     let cases = [
@@ -128,8 +128,8 @@ async fn every_position_starts_where_it_says() {
 }
 
 #[tokio::test]
-async fn a_partition_of_a_whole_topic_may_start_elsewhere() {
-    let fake = Fake::start(2).await;
+async fn partition_start_overrides_the_topic_start() {
+    let fake = FakeBroker::start(2).await;
     let client = fake.client();
     fill(&client, 0, 1).await;
     fill(&client, 1, 1).await;
@@ -147,14 +147,14 @@ async fn a_partition_of_a_whole_topic_may_start_elsewhere() {
 
 #[tokio::test]
 async fn broken_streams_neither_skip_nor_repeat() {
-    let fake = Fake::start(2).await;
+    let fake = FakeBroker::start(2).await;
     let client = fake.client();
     fill(&client, 0, 20).await;
     fill(&client, 1, 20).await;
     let ok = || Status::new(Code::Ok, "");
-    let cut = || Status::unavailable("the fake ends the stream");
+    let unavailable = || Status::unavailable("the fake ends the stream");
     fake.state().subscribe_faults = (0..40)
-        .map(|turn| if turn % 3 == 0 { cut() } else { ok() })
+        .map(|index| if index % 3 == 0 { unavailable() } else { ok() })
         .collect();
     let records = read_all(client.consumer().topic("t", Position::Earliest))
         .await
@@ -167,7 +167,7 @@ async fn broken_streams_neither_skip_nor_repeat() {
 
 #[tokio::test]
 async fn a_consumer_outlives_its_broker() {
-    let mut fake = Fake::start(1).await;
+    let mut fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill(&client, 0, 1).await;
     let builder = client.consumer().topic("t", Position::Earliest);
@@ -175,14 +175,14 @@ async fn a_consumer_outlives_its_broker() {
     assert_eq!(next(&mut consumer).await.expect("read"), [0]);
     assert_eq!(next(&mut consumer).await.expect("read"), [1, 2]);
     fake.stop().await;
-    fake.start_again().await;
+    fake.restart().await;
     fill(&fake.client(), 0, 1).await;
     assert_eq!(next(&mut consumer).await.expect("read"), [3]);
 }
 
 #[tokio::test]
-async fn a_draining_broker_is_left_and_found_again() {
-    let fake = Fake::start(1).await;
+async fn consumer_reconnects_after_the_broker_drains() {
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill(&client, 0, 1).await;
     let builder = client.consumer().topic("t", Position::Latest);
@@ -200,7 +200,7 @@ async fn a_draining_broker_is_left_and_found_again() {
 
 #[tokio::test]
 async fn a_position_below_the_log_start_is_an_error_that_names_the_bounds() {
-    let fake = Fake::start(2).await;
+    let fake = FakeBroker::start(2).await;
     let client = fake.client();
     fill(&client, 0, 4).await;
     fill(&client, 1, 1).await;
@@ -248,8 +248,8 @@ async fn a_position_below_the_log_start_is_an_error_that_names_the_bounds() {
 }
 
 #[tokio::test]
-async fn each_partition_that_is_out_of_range_is_told_of_once() {
-    let fake = Fake::start(3).await;
+async fn each_out_of_range_partition_is_reported_once() {
+    let fake = FakeBroker::start(3).await;
     let client = fake.client();
     for (partition, batches) in [(0, 4), (1, 4), (2, 1)] {
         fill(&client, partition, batches).await;
@@ -261,22 +261,22 @@ async fn each_partition_that_is_out_of_range_is_told_of_once() {
         builder = builder.partition("t", partition as u32, Position::Offset(2));
     }
     let mut consumer = builder.build().await.expect("built");
-    let (mut told, mut read) = (Vec::new(), Vec::new());
+    let (mut reported, mut read) = (Vec::new(), Vec::new());
     while read.len() < 3 {
         match next(&mut consumer).await {
             Ok(offsets) => read.extend(offsets),
-            Err(Error::OffsetOutOfRange { partition, .. }) => told.push(partition),
+            Err(Error::OffsetOutOfRange { partition, .. }) => reported.push(partition),
             Err(error) => panic!("another error: {error:?}"),
         }
-        assert!(told.len() <= 2, "{told:?}");
+        assert!(reported.len() <= 2, "{reported:?}");
     }
-    assert_eq!((told, read), (vec![0, 1], vec![0, 1, 2]));
+    assert_eq!((reported, read), (vec![0, 1], vec![0, 1, 2]));
 }
 
 #[tokio::test]
-async fn a_policy_moves_a_position_that_is_gone() {
+async fn out_of_range_policy_resets_the_position() {
     for (policy, first) in [(OnOutOfRange::Earliest, 6), (OnOutOfRange::Latest, 12)] {
-        let fake = Fake::start(1).await;
+        let fake = FakeBroker::start(1).await;
         let client = fake.client();
         fill(&client, 0, 4).await;
         fake.state().topics.get_mut("default/t").expect("exists")[0].log_start = 6;
@@ -295,7 +295,7 @@ async fn a_policy_moves_a_position_that_is_gone() {
 
 #[tokio::test]
 async fn a_damaged_range_is_an_error_that_names_it_or_is_skipped() {
-    let fake = Fake::start(1).await;
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill(&client, 0, 4).await;
     fake.state().topics.get_mut("default/t").expect("exists")[0].damaged = Some((3, 9));
@@ -319,8 +319,8 @@ async fn a_damaged_range_is_an_error_that_names_it_or_is_skipped() {
 }
 
 #[tokio::test]
-async fn partitions_that_are_added_join_from_their_start() {
-    let fake = Fake::start(1).await;
+async fn added_partitions_are_read_from_their_start() {
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     let builder = client.consumer().topic("t", Position::Latest);
     let builder = builder.refresh_interval(Duration::from_millis(30));
@@ -338,8 +338,8 @@ async fn partitions_that_are_added_join_from_their_start() {
 }
 
 #[tokio::test]
-async fn a_dropped_call_loses_no_records() {
-    let fake = Fake::start(1).await;
+async fn cancelled_call_loses_no_records() {
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     let mut consumer = client
         .consumer()
@@ -360,8 +360,8 @@ async fn a_dropped_call_loses_no_records() {
 }
 
 #[tokio::test]
-async fn a_stream_opens_however_soon_calls_are_dropped() {
-    let fake = Fake::start(1).await;
+async fn stream_opens_even_if_calls_are_cancelled_immediately() {
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill(&client, 0, 1).await;
     let builder = client.consumer().topic("t", Position::Earliest);
@@ -374,29 +374,29 @@ async fn a_stream_opens_however_soon_calls_are_dropped() {
 }
 
 #[tokio::test]
-async fn dropped_calls_do_not_put_off_the_next_stream() {
-    let fake = Fake::start(1).await;
+async fn cancelled_calls_do_not_delay_the_reconnect() {
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     let builder = client.consumer().topic("t", Position::Latest);
     let mut consumer = builder.build().await.expect("built");
     fake.shared.draining.send_replace(true);
-    let impatient = async {
+    let cancelling = async {
         // Shorter than the reconnect delay that a draining broker requests.
         while timeout(Duration::from_millis(20), consumer.next_batch())
             .await
             .is_err()
         {}
     };
-    let come_back = fake.until("it has come back", |state| state.subscriptions.len() > 1);
+    let reconnected = fake.until("it has come back", |state| state.subscriptions.len() > 1);
     tokio::select! {
-        () = impatient => panic!("there is nothing to read"),
-        _ = come_back => {}
+        () = cancelling => panic!("there is nothing to read"),
+        _ = reconnected => {}
     }
 }
 
 #[tokio::test]
-async fn the_end_is_where_it_was_at_the_start() {
-    let fake = Fake::start(1).await;
+async fn until_latest_ends_at_the_initial_high_watermark() {
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill(&client, 0, 2).await;
     let builder = client
@@ -423,8 +423,8 @@ async fn the_end_is_where_it_was_at_the_start() {
 }
 
 #[tokio::test]
-async fn a_message_is_opened_in_parts_if_all_of_it_takes_too_much_memory() {
-    let fake = Fake::start(1).await;
+async fn large_response_is_decoded_in_parts() {
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill_with_zeros(&client, 0, &[30_000; 5]).await;
     fake.state().message_batches = 5;
@@ -439,7 +439,7 @@ async fn a_message_is_opened_in_parts_if_all_of_it_takes_too_much_memory() {
 
 #[tokio::test]
 async fn a_batch_that_takes_too_much_memory_is_an_error_that_names_limit_and_remedy() {
-    let fake = Fake::start(1).await;
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill_with_zeros(&client, 0, &[1, 70_000, 1]).await;
     fake.state().message_batches = 3;
@@ -452,24 +452,24 @@ async fn a_batch_that_takes_too_much_memory_is_an_error_that_names_limit_and_rem
     for part in [bounds, "decoded_bytes_max of 64000 bytes", "seek past"] {
         assert!(error.to_string().contains(part), "{error}");
     }
-    let behind = consumer.seek("t", 0, Position::Offset(2)).await;
-    behind.expect("there is one");
+    let seek = consumer.seek("t", 0, Position::Offset(2)).await;
+    seek.expect("there is one");
     assert_eq!(next(&mut consumer).await.expect("it is small"), [2]);
 }
 
 /// Reads two partitions, one of which fails for a while.
-async fn read_beside_a_failure(reason: &'static str, may_pass: bool) {
-    let fake = Fake::start(2).await;
+async fn read_with_one_failing_partition(reason: &'static str, is_retriable: bool) {
+    let fake = FakeBroker::start(2).await;
     let client = fake.client();
     fill(&client, 0, 1).await;
     fill(&client, 1, 1).await;
     let set = |unreadable| {
         fake.state().topics.get_mut("default/t").expect("exists")[0].unreadable = unreadable;
     };
-    set(Some((reason, may_pass)));
+    set(Some((reason, is_retriable)));
     let builder = client.consumer().topic("t", Position::Earliest);
     let mut consumer = builder.build().await.expect("built");
-    if !may_pass {
+    if !is_retriable {
         let error = next(&mut consumer).await.expect_err("it is told of");
         assert_eq!(error.reason(), reason);
     }
@@ -481,16 +481,16 @@ async fn read_beside_a_failure(reason: &'static str, may_pass: bool) {
 }
 
 #[tokio::test]
-async fn a_partition_that_cannot_be_read_holds_up_no_other_and_comes_back() {
+async fn unreadable_partition_does_not_block_others_and_recovers() {
     tokio::join!(
-        read_beside_a_failure("PARTITION_OFFLINE", true),
-        read_beside_a_failure("READ_FAILED", false),
+        read_with_one_failing_partition("PARTITION_OFFLINE", true),
+        read_with_one_failing_partition("READ_FAILED", false),
     );
 }
 
 #[tokio::test]
-async fn a_batch_that_cannot_be_opened_holds_up_no_other_partition() {
-    let fake = Fake::start(2).await;
+async fn undecodable_batch_does_not_block_other_partitions() {
+    let fake = FakeBroker::start(2).await;
     let client = fake.client();
     fill_with_zeros(&client, 0, &[70_000]).await;
     fill(&client, 1, 1).await;
@@ -504,8 +504,8 @@ async fn a_batch_that_cannot_be_opened_holds_up_no_other_partition() {
 }
 
 #[tokio::test]
-async fn raw_batches_are_those_that_are_stored() {
-    let fake = Fake::start(1).await;
+async fn raw_batches_equal_the_stored_ones() {
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     fill(&client, 0, 2).await;
     let builder = client
@@ -521,8 +521,8 @@ async fn raw_batches_are_those_that_are_stored() {
 }
 
 #[tokio::test]
-async fn what_does_not_exist_is_said_before_anything_is_read() {
-    let fake = Fake::start(1).await;
+async fn build_fails_for_missing_topics_and_partitions() {
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     let reason = async |builder: ConsumerBuilder| {
         builder
@@ -542,7 +542,7 @@ async fn what_does_not_exist_is_said_before_anything_is_read() {
 
 #[tokio::test]
 async fn all_pages_of_topics_are_listed() {
-    let fake = Fake::start(1).await;
+    let fake = FakeBroker::start(1).await;
     for name in ["a", "b", "c", "d"] {
         fake.add_topic(name, 2);
     }
@@ -561,8 +561,8 @@ async fn all_pages_of_topics_are_listed() {
 }
 
 #[tokio::test]
-async fn a_broker_that_is_not_there_is_said_plainly() {
-    let mut fake = Fake::start(1).await;
+async fn unreachable_broker_causes_a_clear_connect_error() {
+    let mut fake = FakeBroker::start(1).await;
     fake.stop().await;
     let error = Client::connect(fake.config())
         .await

@@ -11,7 +11,7 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use tokio::time::timeout;
 
-use crate::fake::{self, Fake, Fault};
+use crate::fake::{self, FakeBroker, Fault};
 
 /// One record per batch, so that each fault hits a single record.
 fn one_by_one() -> ProducerConfig {
@@ -37,7 +37,7 @@ async fn send_one(producer: &Producer, value: &str) -> Result<RecordMetadata, Er
 }
 
 /// Sends `count` records and returns each one's error reason, or `""` on success.
-async fn reasons(fake: &Fake, config: ProducerConfig, count: usize) -> Vec<String> {
+async fn reasons(fake: &FakeBroker, config: ProducerConfig, count: usize) -> Vec<String> {
     let producer = fake.client().producer(config).expect("valid");
     let deliveries = send_all(&producer, &names(count)).await;
     let outcomes = timeout(Duration::from_secs(20), join_all(deliveries))
@@ -51,22 +51,22 @@ async fn reasons(fake: &Fake, config: ProducerConfig, count: usize) -> Vec<Strin
 }
 
 fn retriable(reason: &'static str) -> Fault {
-    Fault::Refuse {
+    Fault::Reject {
         reason,
         retriable: true,
     }
 }
 
 fn fatal(reason: &'static str) -> Fault {
-    Fault::Refuse {
+    Fault::Reject {
         reason,
         retriable: false,
     }
 }
 
 #[tokio::test]
-async fn records_get_the_offsets_of_their_order() {
-    let fake = Fake::start(1).await;
+async fn offsets_follow_the_send_order() {
+    let fake = FakeBroker::start(1).await;
     let config = ProducerConfig::new().linger(Duration::from_millis(5));
     let producer = fake.client().producer(config).expect("valid");
     let deliveries = send_all(&producer, &names(1000)).await;
@@ -80,8 +80,8 @@ async fn records_get_the_offsets_of_their_order() {
 }
 
 #[tokio::test]
-async fn a_refused_batch_and_all_behind_it_come_again_in_order_and_unchanged() {
-    let fake = Fake::start(1).await;
+async fn rejected_batch_and_its_successors_are_resent_in_order_and_unchanged() {
+    let fake = FakeBroker::start(1).await;
     fake.hold_acks(true);
     fake.set_faults([Fault::None, retriable("NOT_ENOUGH_REPLICAS")]);
     let producer = fake.client().producer(one_by_one()).expect("valid");
@@ -95,7 +95,7 @@ async fn a_refused_batch_and_all_behind_it_come_again_in_order_and_unchanged() {
     assert_eq!(fake.values(0), names(5));
     let arrivals = fake.state().arrivals.clone();
     let (first, second) = arrivals.split_at(5);
-    let bytes = |arrivals: &[fake::Arrival]| -> Vec<_> {
+    let bytes = |arrivals: &[fake::ReceivedBatch]| -> Vec<_> {
         arrivals
             .iter()
             .map(|arrival| arrival.bytes.clone())
@@ -106,10 +106,10 @@ async fn a_refused_batch_and_all_behind_it_come_again_in_order_and_unchanged() {
 }
 
 #[tokio::test]
-async fn what_may_be_stored_is_sent_again_unchanged_and_stored_once() {
-    let fake = Fake::start(1).await;
+async fn batches_in_doubt_are_resent_unchanged_and_stored_once() {
+    let fake = FakeBroker::start(1).await;
     fake.hold_acks(true);
-    fake.set_faults([Fault::None, Fault::None, Fault::CutAfter]);
+    fake.set_faults([Fault::None, Fault::None, Fault::DisconnectAfterAppend]);
     let producer = fake.client().producer(one_by_one()).expect("valid");
     let deliveries = send_all(&producer, &names(3)).await;
     fake.until("all have arrived twice", |state| state.arrivals.len() == 6)
@@ -126,9 +126,9 @@ async fn what_may_be_stored_is_sent_again_unchanged_and_stored_once() {
 }
 
 #[tokio::test]
-async fn a_batch_that_was_stored_before_the_cut_is_a_duplicate() {
-    let fake = Fake::start(1).await;
-    fake.set_faults([Fault::CutAfter]);
+async fn batch_stored_before_a_disconnect_is_a_duplicate() {
+    let fake = FakeBroker::start(1).await;
+    fake.set_faults([Fault::DisconnectAfterAppend]);
     let producer = fake.client().producer(one_by_one()).expect("valid");
     let delivery = send_all(&producer, &names(1)).await.remove(0);
     let metadata = delivery.await.expect("it is stored");
@@ -139,8 +139,8 @@ async fn a_batch_that_was_stored_before_the_cut_is_a_duplicate() {
 }
 
 #[tokio::test]
-async fn a_batch_refused_for_good_fails_alone() {
-    let fake = Fake::start(1).await;
+async fn permanently_rejected_batch_fails_alone() {
+    let fake = FakeBroker::start(1).await;
     fake.set_faults([Fault::None, fatal("TIMESTAMP_AHEAD")]);
     let outcomes = reasons(&fake, one_by_one(), 6).await;
     assert_eq!(outcomes, ["", "TIMESTAMP_AHEAD", "", "", "", ""]);
@@ -148,9 +148,9 @@ async fn a_batch_refused_for_good_fails_alone() {
 }
 
 #[tokio::test]
-async fn a_forgotten_producer_goes_on_under_another_identity() {
+async fn unknown_producer_continues_under_a_new_identity() {
     for config in [one_by_one(), one_by_one().name("orders-writer")] {
-        let fake = Fake::start(1).await;
+        let fake = FakeBroker::start(1).await;
         let producer = fake.client().producer(config).expect("valid");
         for delivery in send_all(&producer, &names(3)).await {
             delivery.await.expect("it is stored");
@@ -168,11 +168,11 @@ async fn a_forgotten_producer_goes_on_under_another_identity() {
 }
 
 #[tokio::test]
-async fn what_may_be_stored_is_not_sent_under_another_identity() {
-    let fake = Fake::start(1).await;
+async fn batch_in_doubt_is_not_resent_under_a_new_identity() {
+    let fake = FakeBroker::start(1).await;
     let producer = fake.client().producer(one_by_one()).expect("valid");
     send_one(&producer, "r0").await.expect("it is stored");
-    fake.set_faults([Fault::CutBefore, fatal("UNKNOWN_PRODUCER")]);
+    fake.set_faults([Fault::DisconnectBeforeAppend, fatal("UNKNOWN_PRODUCER")]);
     let error = send_one(&producer, "x").await.expect_err("in doubt");
     assert!(
         matches!(error, Error::OutcomeUnknown { records: 1, .. }),
@@ -183,8 +183,8 @@ async fn what_may_be_stored_is_not_sent_under_another_identity() {
 }
 
 #[tokio::test]
-async fn a_fenced_name_stops_its_producer_and_is_not_taken_back() {
-    let fake = Fake::start(1).await;
+async fn fenced_producer_stops_and_does_not_reclaim_its_name() {
+    let fake = FakeBroker::start(1).await;
     let config = one_by_one().name("orders-writer");
     let old = fake.client().producer(config.clone()).expect("valid");
     send_one(&old, "r0").await.expect("it is stored");
@@ -203,7 +203,7 @@ async fn a_fenced_name_stops_its_producer_and_is_not_taken_back() {
 
 #[tokio::test]
 async fn a_replaced_producer_does_not_take_its_name_back_by_renewing_its_identity() {
-    let fake = Fake::start(2).await;
+    let fake = FakeBroker::start(2).await;
     let config = one_by_one().name("orders-writer");
     let old = fake.client().producer(config.clone()).expect("valid");
     send_one(&old, "r0").await.expect("it is stored");
@@ -230,8 +230,8 @@ async fn a_replaced_producer_does_not_take_its_name_back_by_renewing_its_identit
 
 #[tokio::test]
 async fn without_idempotence_nothing_is_sent_twice() {
-    let fake = Fake::start(1).await;
-    fake.set_faults([Fault::CutBefore]);
+    let fake = FakeBroker::start(1).await;
+    fake.set_faults([Fault::DisconnectBeforeAppend]);
     let outcomes = reasons(&fake, one_by_one().idempotent(false), 1).await;
     assert_eq!(outcomes, ["OUTCOME_UNKNOWN"]);
     assert_eq!(fake.state().arrivals.len(), 1);
@@ -239,7 +239,7 @@ async fn without_idempotence_nothing_is_sent_twice() {
 
 #[tokio::test]
 async fn the_credit_is_never_exceeded() {
-    let fake = Fake::start(4).await;
+    let fake = FakeBroker::start(4).await;
     fake.state().credit_bytes = 10_000;
     let config = ProducerConfig::new().batch_bytes_max(3000);
     let producer = fake.client().producer(config).expect("valid");
@@ -268,8 +268,8 @@ async fn the_credit_is_never_exceeded() {
 }
 
 #[tokio::test]
-async fn no_more_batches_are_on_their_way_than_the_leader_remembers() {
-    let fake = Fake::start(1).await;
+async fn in_flight_batches_never_exceed_what_the_leader_remembers() {
+    let fake = FakeBroker::start(1).await;
     fake.hold_acks(true);
     let producer = fake.client().producer(one_by_one()).expect("valid");
     let deliveries = send_all(&producer, &names(100)).await;
@@ -290,7 +290,7 @@ async fn no_more_batches_are_on_their_way_than_the_leader_remembers() {
 
 #[tokio::test]
 async fn send_waits_while_the_buffer_is_full() {
-    let fake = Fake::start(1).await;
+    let fake = FakeBroker::start(1).await;
     fake.hold_acks(true);
     let config = ProducerConfig::new().buffer_bytes_max(10_000);
     let producer = fake.client().producer(config).expect("valid");
@@ -319,8 +319,8 @@ async fn send_waits_while_the_buffer_is_full() {
 }
 
 #[tokio::test]
-async fn what_is_always_refused_ends_at_the_delivery_timeout_as_not_stored() {
-    let fake = Fake::start(1).await;
+async fn always_rejected_batch_expires_as_not_stored() {
+    let fake = FakeBroker::start(1).await;
     fake.set_faults(vec![retriable("NOT_ENOUGH_REPLICAS"); 10_000]);
     let config = one_by_one().delivery_timeout(Duration::from_secs(1));
     let producer = fake.client().producer(config).expect("valid");
@@ -339,9 +339,9 @@ async fn what_is_always_refused_ends_at_the_delivery_timeout_as_not_stored() {
 }
 
 #[tokio::test]
-async fn what_is_never_answered_ends_at_the_delivery_timeout_as_unknown() {
-    let fake = Fake::start(1).await;
-    fake.set_faults([Fault::Swallow]);
+async fn unacknowledged_batch_expires_with_an_unknown_outcome() {
+    let fake = FakeBroker::start(1).await;
+    fake.set_faults([Fault::DropAck]);
     let config = one_by_one().delivery_timeout(Duration::from_secs(1));
     let producer = fake.client().producer(config).expect("valid");
     let delivery = send_all(&producer, &names(1)).await.remove(0);
@@ -355,16 +355,16 @@ async fn what_is_never_answered_ends_at_the_delivery_timeout_as_unknown() {
 }
 
 #[tokio::test]
-async fn a_full_broker_is_tried_until_it_has_room() {
-    let fake = Fake::start(1).await;
+async fn storage_full_is_retried_until_there_is_space() {
+    let fake = FakeBroker::start(1).await;
     fake.set_faults(vec![retriable("STORAGE_FULL"); 4]);
     assert_eq!(reasons(&fake, one_by_one(), 3).await, ["", "", ""]);
     assert_eq!(fake.values(0), names(3));
 }
 
 #[tokio::test]
-async fn a_broker_that_restarts_loses_and_doubles_nothing() {
-    let mut fake = Fake::start(1).await;
+async fn broker_restart_neither_loses_nor_duplicates() {
+    let mut fake = FakeBroker::start(1).await;
     let producer = fake.client().producer(one_by_one()).expect("valid");
     let mut deliveries = send_all(&producer, &names(50)).await;
     fake.until("some have arrived", |state| !state.arrivals.is_empty())
@@ -372,7 +372,7 @@ async fn a_broker_that_restarts_loses_and_doubles_nothing() {
     fake.stop().await;
     let more: Vec<String> = (50..100).map(|index| format!("r{index}")).collect();
     deliveries.extend(send_all(&producer, &more).await);
-    fake.start_again().await;
+    fake.restart().await;
     let outcomes = timeout(Duration::from_secs(20), join_all(deliveries))
         .await
         .expect("in time");
@@ -384,7 +384,7 @@ async fn a_broker_that_restarts_loses_and_doubles_nothing() {
 
 #[tokio::test]
 async fn a_draining_broker_gets_nothing_more_on_that_stream() {
-    let fake = Fake::start(1).await;
+    let fake = FakeBroker::start(1).await;
     let producer = fake.client().producer(one_by_one()).expect("valid");
     send_one(&producer, "r0").await.expect("it is stored");
     fake.shared.draining.send_replace(true);
@@ -397,8 +397,8 @@ async fn a_draining_broker_gets_nothing_more_on_that_stream() {
 }
 
 #[tokio::test]
-async fn flush_tells_of_failures_that_nobody_waited_for() {
-    let fake = Fake::start(1).await;
+async fn flush_reports_failures_of_dropped_deliveries() {
+    let fake = FakeBroker::start(1).await;
     fake.set_faults([fatal("TIMESTAMP_AHEAD")]);
     let config = one_by_one().linger(Duration::from_secs(60));
     let producer = fake.client().producer(config).expect("valid");
@@ -412,8 +412,8 @@ async fn flush_tells_of_failures_that_nobody_waited_for() {
 }
 
 #[tokio::test]
-async fn close_sends_what_lingers_and_refuses_more() {
-    let fake = Fake::start(1).await;
+async fn close_sends_lingering_batches_and_rejects_new_records() {
+    let fake = FakeBroker::start(1).await;
     let config = ProducerConfig::new().linger(Duration::from_secs(60));
     let producer = fake.client().producer(config).expect("valid");
     drop(send_all(&producer, &names(3)).await);
@@ -428,8 +428,8 @@ async fn close_sends_what_lingers_and_refuses_more() {
 }
 
 #[tokio::test]
-async fn keys_go_where_kafka_puts_them() {
-    let fake = Fake::start(7).await;
+async fn keys_are_partitioned_as_in_kafka() {
+    let fake = FakeBroker::start(7).await;
     let producer = fake
         .client()
         .producer(ProducerConfig::new())
@@ -458,8 +458,8 @@ async fn keys_go_where_kafka_puts_them() {
 }
 
 #[tokio::test]
-async fn records_without_a_key_fill_a_batch_before_they_move_on() {
-    let fake = Fake::start(4).await;
+async fn keyless_records_fill_a_batch_before_switching_partition() {
+    let fake = FakeBroker::start(4).await;
     let config = ProducerConfig::new()
         .batch_bytes_max(2000)
         .linger(Duration::from_secs(60));
@@ -484,8 +484,8 @@ async fn records_without_a_key_fill_a_batch_before_they_move_on() {
 }
 
 #[tokio::test]
-async fn finished_batches_take_their_place_in_the_sequence() {
-    let fake = Fake::start(1).await;
+async fn prebuilt_batches_keep_their_order_in_the_sequence() {
+    let fake = FakeBroker::start(1).await;
     let producer = fake
         .client()
         .producer(ProducerConfig::new())
@@ -511,8 +511,8 @@ async fn finished_batches_take_their_place_in_the_sequence() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_at_once_is_said_at_once() {
-    let fake = Fake::start(2).await;
+async fn errors_known_up_front_are_returned_immediately() {
+    let fake = FakeBroker::start(2).await;
     let producer = fake
         .client()
         .producer(ProducerConfig::new())
@@ -537,7 +537,7 @@ async fn what_is_wrong_at_once_is_said_at_once() {
 
 #[tokio::test]
 async fn a_partition_that_was_added_is_found_by_the_first_record_for_it() {
-    let fake = Fake::start(1).await;
+    let fake = FakeBroker::start(1).await;
     let producer = fake.client().producer(one_by_one()).expect("valid");
     drop(send_all(&producer, &names(1)).await);
     fake.state()
@@ -553,7 +553,7 @@ async fn a_partition_that_was_added_is_found_by_the_first_record_for_it() {
 
 #[tokio::test]
 async fn partitions_that_were_added_get_their_share_of_records() {
-    let fake = Fake::start(1).await;
+    let fake = FakeBroker::start(1).await;
     let config = one_by_one().refresh_interval(Duration::from_millis(1));
     let producer = fake.client().producer(config).expect("valid");
     drop(send_all(&producer, &names(1)).await);
@@ -575,7 +575,7 @@ async fn partitions_that_were_added_get_their_share_of_records() {
 
 #[tokio::test]
 async fn a_conditional_append_happens_only_at_its_offset() {
-    let fake = Fake::start(1).await;
+    let fake = FakeBroker::start(1).await;
     let client = fake.client();
     let records = || {
         vec![Record {
@@ -598,8 +598,8 @@ async fn a_conditional_append_happens_only_at_its_offset() {
 }
 
 #[tokio::test]
-async fn nothing_behind_a_failure_is_stored_if_the_producer_stops_there() {
-    let fake = Fake::start(1).await;
+async fn stop_on_failure_stores_nothing_after_a_failure() {
+    let fake = FakeBroker::start(1).await;
     fake.hold_acks(true);
     fake.set_faults([Fault::None, fatal("TIMESTAMP_AHEAD")]);
     let config = one_by_one().stop_on_failure(true);
@@ -628,12 +628,12 @@ async fn nothing_behind_a_failure_is_stored_if_the_producer_stops_there() {
 async fn a_producer_that_stops_leaves_no_gaps() {
     for seed in [20_130_101, rand::random()] {
         let mut rng = StdRng::seed_from_u64(seed);
-        let fake = Fake::start(3).await;
+        let fake = FakeBroker::start(3).await;
         let mut faults = Vec::new();
         for _ in 0..rng.random_range(0..200) {
             faults.push(match rng.random_range(0..100) {
-                0..3 => Fault::CutBefore,
-                3..6 => Fault::CutAfter,
+                0..3 => Fault::DisconnectBeforeAppend,
+                3..6 => Fault::DisconnectAfterAppend,
                 6..10 => retriable("NOT_ENOUGH_REPLICAS"),
                 _ => Fault::None,
             });
@@ -674,13 +674,13 @@ async fn a_producer_that_stops_leaves_no_gaps() {
 /// Random faults: every acknowledged record is stored, and everything stored is there once and in
 /// order.
 #[expect(clippy::print_stdout, reason = "a failure needs its seed")]
-async fn storm(seed: u64) {
+async fn run_with_random_faults(seed: u64) {
     println!("seed {seed}");
     let mut rng = StdRng::seed_from_u64(seed);
-    let fake = Fake::start(3).await;
+    let fake = FakeBroker::start(3).await;
     let fault = |rng: &mut StdRng| match rng.random_range(0..100) {
-        0..6 => Fault::CutBefore,
-        6..12 => Fault::CutAfter,
+        0..6 => Fault::DisconnectBeforeAppend,
+        6..12 => Fault::DisconnectAfterAppend,
         12..20 => retriable("NOT_ENOUGH_REPLICAS"),
         20..23 => fatal("TIMESTAMP_AHEAD"),
         _ => Fault::None,
@@ -735,13 +735,13 @@ async fn storm(seed: u64) {
 }
 
 #[tokio::test]
-async fn a_storm_of_faults_neither_doubles_nor_reorders() {
+async fn random_faults_neither_duplicate_nor_reorder() {
     for _ in 0..5 {
-        storm(rand::random()).await;
+        run_with_random_faults(rand::random()).await;
     }
 }
 
 #[tokio::test]
-async fn the_same_storm_again() {
-    storm(20_130_101).await;
+async fn random_faults_with_a_fixed_seed() {
+    run_with_random_faults(20_130_101).await;
 }

@@ -19,7 +19,7 @@ use super::{FakePartition, Shared, State};
 
 pub(crate) struct Consumer(pub(crate) Arc<Shared>, pub(crate) i32);
 
-type Answer = Result<v1::SubscribeResponse, Status>;
+type SubscribeResult = Result<v1::SubscribeResponse, Status>;
 
 /// Builds a status with Headwater's error details.
 pub(crate) fn status(code: Code, reason: &str, facts: &[(&str, &str)], retriable: bool) -> Status {
@@ -40,13 +40,13 @@ pub(crate) fn status(code: Code, reason: &str, facts: &[(&str, &str)], retriable
 
 /// Converts a per-entry error to the status of a whole call.
 pub(crate) fn from_entry(error: v1::Error) -> Status {
-    let facts: Vec<_> = error.metadata.iter().map(|(a, b)| (&**a, &**b)).collect();
-    status(Code::Unavailable, &error.reason, &facts, error.retriable)
+    let details: Vec<_> = error.metadata.iter().map(|(a, b)| (&**a, &**b)).collect();
+    status(Code::Unavailable, &error.reason, &details, error.retriable)
 }
 
 #[tonic::async_trait]
 impl ConsumerService for Consumer {
-    type SubscribeStream = Pin<Box<dyn Stream<Item = Answer> + Send>>;
+    type SubscribeStream = Pin<Box<dyn Stream<Item = SubscribeResult> + Send>>;
 
     async fn fetch(
         &self,
@@ -62,14 +62,14 @@ impl ConsumerService for Consumer {
         &self,
         request: Request<tonic::Streaming<v1::ConsumeRequest>>,
     ) -> Result<Response<Self::ConsumeStream>, Status> {
-        let id = super::asked(&request, self.1);
+        let id = super::direct_broker(&request, self.1);
         let state = self.0.state();
         if id.is_some_and(|id| id != state.coordinator) {
             let address = &state.brokers[state.coordinator as usize - 1];
-            let facts = [("leader_address", address.as_str())];
-            return Err(status(Code::Unavailable, "NOT_COORDINATOR", &facts, true));
+            let details = [("leader_address", address.as_str())];
+            return Err(status(Code::Unavailable, "NOT_COORDINATOR", &details, true));
         }
-        let say = |message| {
+        let response = |message| {
             Ok(v1::ConsumeResponse {
                 message: Some(message),
             })
@@ -80,8 +80,8 @@ impl ConsumerService for Consumer {
             ..v1::ConsumeOpened::default()
         };
         let first = [
-            say(Joined::Opened(opened)),
-            say(Joined::Assignment(v1::ConsumeAssignment::default())),
+            response(Joined::Opened(opened)),
+            response(Joined::Assignment(v1::ConsumeAssignment::default())),
         ];
         // Ends when the member leaves.
         let requests = request.into_inner().take_while(|request| {
@@ -93,37 +93,38 @@ impl ConsumerService for Consumer {
             };
             std::future::ready(!request.as_ref().is_ok_and(is_leave))
         });
-        let heartbeat = move |_| say(Joined::Heartbeat(v1::SubscribeHeartbeat::default()));
-        let answers = futures::stream::iter(first).chain(requests.map(heartbeat));
-        Ok(Response::new(Box::pin(answers)))
+        let heartbeat = move |_| response(Joined::Heartbeat(v1::SubscribeHeartbeat::default()));
+        let responses = futures::stream::iter(first).chain(requests.map(heartbeat));
+        Ok(Response::new(Box::pin(responses)))
     }
 
     async fn subscribe(
         &self,
         request: Request<v1::SubscribeRequest>,
     ) -> Result<Response<Self::SubscribeStream>, Status> {
-        let id = super::asked(&request, self.1);
+        let id = super::direct_broker(&request, self.1);
         let request = request.into_inner();
-        let mut places = Vec::new();
+        let mut cursors = Vec::new();
         {
             let mut state = self.0.state();
             for subscription in &request.subscriptions {
-                for place in &subscription.partitions {
-                    let position = place.position.expect("clients keep offsets").position;
+                for cursor in &subscription.partitions {
+                    let position = cursor.position.expect("clients keep offsets").position;
                     let Some(Position::Offset(offset)) = position else {
                         panic!("clients keep offsets")
                     };
-                    let partition = place.partition;
-                    if let Some(error) = state.led_elsewhere(id, &subscription.topic, partition) {
+                    let partition = cursor.partition;
+                    if let Some(error) = state.not_leader_error(id, &subscription.topic, partition)
+                    {
                         return Err(from_entry(error));
                     }
-                    let until = request
-                        .until_latest
-                        .then(|| state.topics[&subscription.topic][place.partition as usize].end());
+                    let until = request.until_latest.then(|| {
+                        state.topics[&subscription.topic][cursor.partition as usize].end()
+                    });
                     let topic = subscription.topic.clone();
-                    places.push(Place {
+                    cursors.push(Cursor {
                         topic,
-                        partition: place.partition,
+                        partition: cursor.partition,
                         offset: offset as u64,
                         until,
                     });
@@ -132,14 +133,14 @@ impl ConsumerService for Consumer {
             state.subscriptions.push(request);
         }
         let (sender, receiver) = mpsc::channel(1);
-        tokio::spawn(serve(Arc::clone(&self.0), id, places, sender));
+        tokio::spawn(serve(Arc::clone(&self.0), id, cursors, sender));
         Ok(Response::new(Box::pin(
             tokio_stream::wrappers::ReceiverStream::new(receiver),
         )))
     }
 }
 
-struct Place {
+struct Cursor {
     topic: String,
     partition: i32,
     offset: u64,
@@ -149,25 +150,25 @@ struct Place {
 async fn serve(
     shared: Arc<Shared>,
     id: Option<i32>,
-    mut places: Vec<Place>,
-    sender: mpsc::Sender<Answer>,
+    mut cursors: Vec<Cursor>,
+    sender: mpsc::Sender<SubscribeResult>,
 ) {
     let mut draining = shared.draining.subscribe();
     loop {
         let changed = shared.changed.notified();
         let mut progress = false;
-        for place in &mut places {
-            let answer = read(&mut shared.state(), id, place);
-            let Some(answer) = answer else { continue };
+        for cursor in &mut cursors {
+            let response = read(&mut shared.state(), id, cursor);
+            let Some(response) = response else { continue };
             progress = true;
-            let last = answer.is_err();
-            if sender.send(answer).await.is_err() || last {
+            let last = response.is_err();
+            if sender.send(response).await.is_err() || last {
                 return;
             }
         }
-        if places
+        if cursors
             .iter()
-            .all(|place| place.until.is_some_and(|until| place.offset >= until))
+            .all(|cursor| cursor.until.is_some_and(|until| cursor.offset >= until))
         {
             return;
         }
@@ -188,8 +189,8 @@ async fn serve(
                 _ = draining.changed() => {}
                 () = tokio::time::sleep(Duration::from_millis(20)) => {
                     let message = Message::Heartbeat(v1::SubscribeHeartbeat::default());
-                    let answer = v1::SubscribeResponse { message: Some(message) };
-                    if sender.send(Ok(answer)).await.is_err() {
+                    let response = v1::SubscribeResponse { message: Some(message) };
+                    if sender.send(Ok(response)).await.is_err() {
                         return;
                     }
                 }
@@ -199,56 +200,56 @@ async fn serve(
 }
 
 /// The next message of a partition, if there is one.
-fn read(state: &mut State, id: Option<i32>, place: &mut Place) -> Option<Answer> {
-    if let Some(error) = state.led_elsewhere(id, &place.topic, place.partition) {
+fn read(state: &mut State, id: Option<i32>, cursor: &mut Cursor) -> Option<SubscribeResult> {
+    if let Some(error) = state.not_leader_error(id, &cursor.topic, cursor.partition) {
         return Some(Err(from_entry(error)));
     }
-    let log = &state.topics[&place.topic][place.partition as usize];
+    let log = &state.topics[&cursor.topic][cursor.partition as usize];
     let (start, end) = (log.log_start.to_string(), log.end().to_string());
-    if place.offset < log.log_start || place.offset > log.end() {
-        let facts = [
+    if cursor.offset < log.log_start || cursor.offset > log.end() {
+        let details = [
             ("log_start_offset", start.as_str()),
             ("high_watermark", end.as_str()),
         ];
         return Some(Err(status(
             Code::OutOfRange,
             "OFFSET_OUT_OF_RANGE",
-            &facts,
+            &details,
             false,
         )));
     }
     if let Some((reason, retriable)) = log.unreadable {
-        let partition = place.partition.to_string();
-        let facts = [("topic", &*place.topic), ("partition", &*partition)];
-        return Some(Err(status(Code::Unavailable, reason, &facts, retriable)));
+        let partition = cursor.partition.to_string();
+        let details = [("topic", &*cursor.topic), ("partition", &*partition)];
+        return Some(Err(status(Code::Unavailable, reason, &details, retriable)));
     }
     if let Some((from, to)) = log.damaged
-        && (from..to).contains(&place.offset)
+        && (from..to).contains(&cursor.offset)
     {
         let (from, to, partition) = (
             from.to_string(),
             to.to_string(),
-            place.partition.to_string(),
+            cursor.partition.to_string(),
         );
-        let facts = [
-            ("topic", place.topic.as_str()),
+        let details = [
+            ("topic", cursor.topic.as_str()),
             ("partition", partition.as_str()),
             ("from_offset", from.as_str()),
             ("to_offset", to.as_str()),
         ];
-        return Some(Err(status(Code::DataLoss, "DATA_LOSS", &facts, false)));
+        return Some(Err(status(Code::DataLoss, "DATA_LOSS", &details, false)));
     }
-    let (batches, next_offset) = batches_at(log, place.offset, state.message_batches)?;
+    let (batches, next_offset) = batches_at(log, cursor.offset, state.message_batches)?;
     if let Some(fault) = state.subscribe_faults.pop_front()
         && fault.code() != Code::Ok
     {
         return Some(Err(fault));
     }
-    let log = &state.topics[&place.topic][place.partition as usize];
-    place.offset = next_offset;
+    let log = &state.topics[&cursor.topic][cursor.partition as usize];
+    cursor.offset = next_offset;
     let data = v1::PartitionData {
-        topic: place.topic.clone(),
-        partition: place.partition,
+        topic: cursor.topic.clone(),
+        partition: cursor.partition,
         log_start_offset: log.log_start as i64,
         high_watermark: log.end() as i64,
         next_offset: next_offset as i64,
@@ -264,8 +265,8 @@ fn read(state: &mut State, id: Option<i32>, place: &mut Place) -> Option<Answer>
 /// them.
 fn batches_at(log: &FakePartition, offset: u64, count: usize) -> Option<(Bytes, u64)> {
     let end = |batch: &headwater_record::Batch| batch.header().end_offset().get();
-    let behind = log.batches.iter().skip_while(|batch| end(batch) <= offset);
-    let batches: Vec<_> = behind.take(count).collect();
+    let remaining = log.batches.iter().skip_while(|batch| end(batch) <= offset);
+    let batches: Vec<_> = remaining.take(count).collect();
     let next_offset = end(batches.last()?);
     let bytes: Vec<_> = batches.iter().map(|batch| batch.bytes().as_ref()).collect();
     Some((bytes.concat().into(), next_offset))

@@ -31,21 +31,21 @@ pub(crate) enum Fault {
     /// No fault.
     None,
     /// The batch is rejected.
-    Refuse {
+    Reject {
         reason: &'static str,
         retriable: bool,
     },
     /// The stream ends before the batch is stored.
-    CutBefore,
+    DisconnectBeforeAppend,
     /// The batch is stored, and the stream ends before the response.
-    CutAfter,
+    DisconnectAfterAppend,
     /// The batch is stored but never acknowledged.
-    Swallow,
+    DropAck,
 }
 
 /// A batch as it was received.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Arrival {
+pub(crate) struct ReceivedBatch {
     pub(crate) stream: u64,
     pub(crate) partition: i32,
     pub(crate) window: u32,
@@ -67,7 +67,7 @@ pub(crate) struct State {
     pub(crate) topics: BTreeMap<String, Vec<FakePartition>>,
     /// Each incoming batch consumes the next fault.
     pub(crate) faults: VecDeque<Fault>,
-    pub(crate) arrivals: Vec<Arrival>,
+    pub(crate) arrivals: Vec<ReceivedBatch>,
     /// While set, batches are stored but their acknowledgements are held back.
     pub(crate) hold_acks: bool,
     pub(crate) credit_bytes: i64,
@@ -93,7 +93,7 @@ pub(crate) struct Shared {
 }
 
 /// Returns the broker's id if the request disables forwarding.
-pub(crate) fn asked<T>(request: &tonic::Request<T>, id: i32) -> Option<i32> {
+pub(crate) fn direct_broker<T>(request: &tonic::Request<T>, id: i32) -> Option<i32> {
     let is_direct = request.metadata().contains_key("headwater-direct");
     is_direct.then_some(id)
 }
@@ -101,7 +101,7 @@ pub(crate) fn asked<T>(request: &tonic::Request<T>, id: i32) -> Option<i32> {
 impl State {
     /// Returns `NOT_LEADER` if broker `id` does not lead the partition. Without an id the request
     /// is forwarded, which succeeds if the leader is running.
-    pub(crate) fn led_elsewhere(
+    pub(crate) fn not_leader_error(
         &self,
         id: Option<i32>,
         topic: &str,
@@ -112,14 +112,14 @@ impl State {
         if id.map_or(!self.stopped.contains(&leader_id), |id| id == leader_id) {
             return None;
         }
-        let mut error = partition::refusal("NOT_LEADER", true);
-        let facts = [
+        let mut error = partition::rejection("NOT_LEADER", true);
+        let details = [
             ("leader_address", self.brokers[leader].clone()),
             ("topic", topic.to_owned()),
             ("partition", partition.to_string()),
         ];
-        let facts = facts.map(|(name, value)| (name.to_owned(), value));
-        error.metadata.extend(facts);
+        let details = details.map(|(name, value)| (name.to_owned(), value));
+        error.metadata.extend(details);
         Some(error)
     }
 }
@@ -131,7 +131,7 @@ impl Shared {
 }
 
 /// A running fake broker. Stops when dropped.
-pub(crate) struct Fake {
+pub(crate) struct FakeBroker {
     pub(crate) shared: Arc<Shared>,
     pub(crate) address: SocketAddr,
     id: i32,
@@ -139,9 +139,9 @@ pub(crate) struct Fake {
     freeze: Arc<Notify>,
 }
 
-impl Fake {
+impl FakeBroker {
     /// Starts a broker with a topic `t` of `partitions` partitions.
-    pub(crate) async fn start(partitions: usize) -> Fake {
+    pub(crate) async fn start(partitions: usize) -> FakeBroker {
         let state = State {
             cluster_id: "ours".to_owned(),
             brokers: Vec::new(),
@@ -168,17 +168,17 @@ impl Fake {
             changed: Notify::new(),
             draining: watch::channel(false).0,
         });
-        let fake = Fake::add(shared).await;
+        let fake = FakeBroker::add(shared).await;
         fake.add_topic("t", partitions);
         fake
     }
 
     /// Starts another broker in the same cluster.
-    pub(crate) async fn join(&self) -> Fake {
-        Fake::add(Arc::clone(&self.shared)).await
+    pub(crate) async fn join(&self) -> FakeBroker {
+        FakeBroker::add(Arc::clone(&self.shared)).await
     }
 
-    async fn add(shared: Arc<Shared>) -> Fake {
+    async fn add(shared: Arc<Shared>) -> FakeBroker {
         let listener = TcpListener::bind("127.0.0.1:0")
             .await
             .expect("a port is free");
@@ -190,7 +190,7 @@ impl Fake {
         };
         let freeze = Arc::default();
         let server = serve(Arc::clone(&shared), id, listener, Arc::clone(&freeze));
-        Fake {
+        FakeBroker {
             shared,
             address,
             id,
@@ -249,7 +249,7 @@ impl Fake {
     }
 
     /// Restarts at the same address with the same records.
-    pub(crate) async fn start_again(&mut self) {
+    pub(crate) async fn restart(&mut self) {
         let bind = async || TcpListener::bind(self.address).await;
         let listener = Wait::seconds(60)
             .every_ms(10)
@@ -284,7 +284,7 @@ impl Fake {
     }
 }
 
-impl Drop for Fake {
+impl Drop for FakeBroker {
     fn drop(&mut self) {
         self.server.abort();
     }

@@ -16,19 +16,19 @@ pub(crate) struct FakePartition {
     /// If set, reads fail with this reason and retriable flag.
     pub(crate) unreadable: Option<(&'static str, bool)>,
     /// By producer id: epoch and the last 16 batches.
-    pub(crate) producers: HashMap<i64, (i16, VecDeque<Stored>)>,
+    pub(crate) producers: HashMap<i64, (i16, VecDeque<StoredBatch>)>,
     /// By stream: the current window, and whether one of its batches was rejected.
     pub(crate) windows: HashMap<u64, (u32, bool)>,
 }
 
-pub(crate) struct Stored {
+pub(crate) struct StoredBatch {
     base_sequence: i32,
     records: u32,
     crc: u32,
     base_offset: u64,
 }
 
-pub(crate) fn refusal(reason: &str, retriable: bool) -> v1::Error {
+pub(crate) fn rejection(reason: &str, retriable: bool) -> v1::Error {
     v1::Error {
         code: 9,
         reason: reason.to_owned(),
@@ -63,7 +63,7 @@ impl FakePartition {
         stream: u64,
         window: u32,
         batch: &Batch,
-        refuse: Option<v1::Error>,
+        reject: Option<v1::Error>,
     ) -> Result<(u64, bool), v1::Error> {
         let order = self.windows.entry(stream).or_insert((window, false));
         assert!(window >= order.0, "windows never go down");
@@ -71,9 +71,9 @@ impl FakePartition {
             *order = (window, false);
         }
         if order.1 {
-            return Err(refusal("ORDER_BROKEN", false));
+            return Err(rejection("ORDER_BROKEN", false));
         }
-        let result = refuse.map_or_else(|| self.store(batch), Err);
+        let result = reject.map_or_else(|| self.store(batch), Err);
         if result.is_err() {
             self.windows.insert(stream, (window, true));
         }
@@ -86,7 +86,7 @@ impl FakePartition {
             let known = self.producers.entry(producer.id).or_default();
             let epoch = known.0;
             if producer.epoch < epoch {
-                return Err(refusal("FENCED", false));
+                return Err(rejection("FENCED", false));
             }
             if producer.epoch > epoch {
                 *known = (producer.epoch, VecDeque::new());
@@ -95,7 +95,7 @@ impl FakePartition {
             for earlier in stored.iter() {
                 if earlier.base_sequence == producer.base_sequence {
                     if earlier.crc != header.crc {
-                        return Err(refusal("SEQUENCE_REUSED", false));
+                        return Err(rejection("SEQUENCE_REUSED", false));
                     }
                     return Ok((earlier.base_offset, true));
                 }
@@ -105,14 +105,14 @@ impl FakePartition {
                 .map(|last| last.base_sequence + last.records as i32);
             match expected {
                 None if producer.base_sequence != 0 => {
-                    return Err(refusal("UNKNOWN_PRODUCER", false));
+                    return Err(rejection("UNKNOWN_PRODUCER", false));
                 }
                 Some(expected) if expected != producer.base_sequence => {
-                    return Err(refusal("OUT_OF_ORDER_SEQUENCE", false));
+                    return Err(rejection("OUT_OF_ORDER_SEQUENCE", false));
                 }
                 _ => {}
             }
-            stored.push_back(Stored {
+            stored.push_back(StoredBatch {
                 base_sequence: producer.base_sequence,
                 records: header.record_count,
                 crc: header.crc,

@@ -13,14 +13,14 @@ use headwater_record::Batch;
 use tokio::sync::mpsc;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::partition::refusal;
-use super::{Arrival, Fault, Shared};
+use super::partition::rejection;
+use super::{Fault, ReceivedBatch, Shared};
 
 pub(crate) struct Producer(pub(crate) Arc<Shared>, pub(crate) i32);
 
-type Answer = Result<v1::ProduceStreamResponse, Status>;
+type StreamResult = Result<v1::ProduceStreamResponse, Status>;
 
-fn say(message: Out) -> Answer {
+fn response(message: Out) -> StreamResult {
     Ok(v1::ProduceStreamResponse {
         message: Some(message),
     })
@@ -48,27 +48,27 @@ fn ack(partition: i32, result: Result<(u64, bool), v1::Error>, records: u32) -> 
 
 #[tonic::async_trait]
 impl ProducerService for Producer {
-    type ProduceStreamStream = Pin<Box<dyn Stream<Item = Answer> + Send>>;
+    type ProduceStreamStream = Pin<Box<dyn Stream<Item = StreamResult> + Send>>;
 
     async fn produce(
         &self,
         request: Request<v1::ProduceRequest>,
     ) -> Result<Response<v1::ProduceResponse>, Status> {
-        let id = super::asked(&request, self.1);
+        let id = super::direct_broker(&request, self.1);
         let request = request.into_inner();
         let batch =
             Batch::verify(request.batch, 1 << 30).map_err(|e| Status::internal(e.to_string()))?;
         let partition = request.partition.expect("required with a batch");
         let state = &mut *self.0.state();
-        let topic = super::topics::full(&request.topic);
-        if let Some(error) = state.led_elsewhere(id, &topic, partition) {
+        let topic = super::topics::full_name(&request.topic);
+        if let Some(error) = state.not_leader_error(id, &topic, partition) {
             return Err(super::consume::from_entry(error));
         }
         let log = &mut state.topics.get_mut(&topic).expect("exists")[partition as usize];
         let end = log.end() as i64;
         let result = match request.expected_offset {
             Some(expected) if expected != end => {
-                let mut error = refusal("OFFSET_MISMATCH", false);
+                let mut error = rejection("OFFSET_MISMATCH", false);
                 error
                     .metadata
                     .insert("actual_offset".to_owned(), end.to_string());
@@ -86,7 +86,7 @@ impl ProducerService for Producer {
         request: Request<Streaming<v1::ProduceStreamRequest>>,
     ) -> Result<Response<Self::ProduceStreamStream>, Status> {
         let (sender, receiver) = mpsc::unbounded_channel();
-        let id = super::asked(&request, self.1);
+        let id = super::direct_broker(&request, self.1);
         let shared = Arc::clone(&self.0);
         tokio::spawn(async move {
             let stream = {
@@ -94,15 +94,15 @@ impl ProducerService for Producer {
                 state.next_stream += 1;
                 state.next_stream
             };
-            let served = Served {
+            let handler = StreamHandler {
                 shared,
                 id,
                 stream,
                 sender,
-                unanswered: Vec::new(),
+                pending_acks: Vec::new(),
                 opened: false,
             };
-            served.run(request.into_inner()).await;
+            handler.run(request.into_inner()).await;
         });
         let stream = tokio_stream::wrappers::UnboundedReceiverStream::new(receiver);
         Ok(Response::new(Box::pin(stream)))
@@ -129,41 +129,41 @@ impl ProducerService for Producer {
     }
 }
 
-struct Served {
+struct StreamHandler {
     shared: Arc<Shared>,
     /// The broker's id, if forwarding is disabled.
     id: Option<i32>,
     stream: u64,
-    sender: mpsc::UnboundedSender<Answer>,
-    unanswered: Vec<(v1::ProduceStreamAck, i64)>,
+    sender: mpsc::UnboundedSender<StreamResult>,
+    pending_acks: Vec<(v1::ProduceStreamAck, i64)>,
     opened: bool,
 }
 
-impl Served {
+impl StreamHandler {
     async fn run(mut self, mut requests: Streaming<v1::ProduceStreamRequest>) {
         let mut draining = self.shared.draining.subscribe();
         loop {
             let shared = Arc::clone(&self.shared);
             tokio::select! {
                 request = requests.message() => match request {
-                    Ok(Some(request)) => if !self.take(request) { return },
+                    Ok(Some(request)) => if !self.on_request(request) { return },
                     _gone => return,
                 },
                 () = shared.changed.notified() => {}
                 Ok(()) = draining.changed() => {
                     if *draining.borrow() {
                         let reconnect_after_ms = 20;
-                        let say_so = v1::ProduceStreamDraining { reconnect_after_ms };
-                        let _ = self.sender.send(say(Out::Draining(say_so)));
+                        let notice = v1::ProduceStreamDraining { reconnect_after_ms };
+                        let _ = self.sender.send(response(Out::Draining(notice)));
                     }
                 }
             }
-            self.answer();
+            self.send_acks();
         }
     }
 
     /// Returns false to end the stream.
-    fn take(&mut self, request: v1::ProduceStreamRequest) -> bool {
+    fn on_request(&mut self, request: v1::ProduceStreamRequest) -> bool {
         match request.message.expect("set") {
             In::Open(_) => {
                 assert!(
@@ -175,83 +175,83 @@ impl Served {
                     credit_bytes,
                     batch_bytes_max: 64 << 20,
                 };
-                self.sender.send(say(Out::Opened(opened))).is_ok()
+                self.sender.send(response(Out::Opened(opened))).is_ok()
             }
             In::Batch(batch) => self.store(batch),
         }
     }
 
-    fn store(&mut self, asked: v1::ProduceStreamBatch) -> bool {
+    fn store(&mut self, request: v1::ProduceStreamBatch) -> bool {
         assert!(self.opened, "open comes first");
-        let bytes = asked.batch.len() as i64;
+        let bytes = request.batch.len() as i64;
         let batch =
-            Batch::verify(asked.batch.clone(), 1 << 30).expect("clients send valid batches");
+            Batch::verify(request.batch.clone(), 1 << 30).expect("clients send valid batches");
         let state = &mut *self.shared.state();
-        state.arrivals.push(Arrival {
+        state.arrivals.push(ReceivedBatch {
             stream: self.stream,
-            partition: asked.partition,
-            window: asked.window,
-            bytes: asked.batch,
+            partition: request.partition,
+            window: request.window,
+            bytes: request.batch,
         });
         let fault = state.faults.pop_front().unwrap_or(Fault::None);
-        if let Fault::CutBefore = fault {
-            return self.cut();
+        if let Fault::DisconnectBeforeAppend = fault {
+            return self.disconnect();
         }
-        let refuse = match fault {
-            Fault::Refuse { reason, retriable } => Some(refusal(reason, retriable)),
+        let reject = match fault {
+            Fault::Reject { reason, retriable } => Some(rejection(reason, retriable)),
             _ => None,
         };
-        let topic = super::topics::full(&asked.topic);
-        let refuse = refuse.or_else(|| state.led_elsewhere(self.id, &topic, asked.partition));
+        let topic = super::topics::full_name(&request.topic);
+        let reject = reject.or_else(|| state.not_leader_error(self.id, &topic, request.partition));
         let result = match state.topics.get_mut(&topic) {
             Some(topic) => {
-                let log = &mut topic[asked.partition as usize];
-                log.append(self.stream, asked.window, &batch, refuse)
+                let log = &mut topic[request.partition as usize];
+                log.append(self.stream, request.window, &batch, reject)
             }
-            None => Err(refusal("TOPIC_NOT_FOUND", false)),
+            None => Err(rejection("TOPIC_NOT_FOUND", false)),
         };
-        if let Fault::CutAfter = fault {
-            return self.cut();
+        if let Fault::DisconnectAfterAppend = fault {
+            return self.disconnect();
         }
-        if let Fault::Swallow = fault {
+        if let Fault::DropAck = fault {
             return true;
         }
-        let ack = ack(asked.partition, result, batch.header().record_count);
+        let ack = ack(request.partition, result, batch.header().record_count);
         let ack = v1::ProduceStreamAck {
-            request_seq: asked.request_seq,
+            request_seq: request.request_seq,
             ack: Some(ack),
         };
-        self.unanswered.push((ack, bytes));
+        self.pending_acks.push((ack, bytes));
 
-        let outstanding: i64 = self.unanswered.iter().map(|(_, bytes)| bytes).sum();
-        if self.unanswered.len() > 1 {
+        let outstanding: i64 = self.pending_acks.iter().map(|(_, bytes)| bytes).sum();
+        if self.pending_acks.len() > 1 {
             state.outstanding_bytes_max = state.outstanding_bytes_max.max(outstanding);
         }
         let mut by_partition = HashMap::new();
-        for (ack, _) in &self.unanswered {
+        for (ack, _) in &self.pending_acks {
             *by_partition
                 .entry(ack.ack.as_ref().expect("set").partition)
                 .or_insert(0) += 1;
         }
-        let most = by_partition.into_values().max().unwrap_or(0);
-        state.outstanding_batches_max = state.outstanding_batches_max.max(most);
+        let peak = by_partition.into_values().max().unwrap_or(0);
+        state.outstanding_batches_max = state.outstanding_batches_max.max(peak);
         true
     }
 
-    fn answer(&mut self) {
-        if self.unanswered.is_empty() || self.shared.state().hold_acks {
+    fn send_acks(&mut self) {
+        if self.pending_acks.is_empty() || self.shared.state().hold_acks {
             return;
         }
-        let (acks, bytes): (Vec<_>, Vec<_>) = self.unanswered.drain(..).unzip();
+        let (acks, bytes): (Vec<_>, Vec<_>) = self.pending_acks.drain(..).unzip();
         let acks = v1::ProduceStreamAcks {
             acks,
             credit_bytes: bytes.iter().sum(),
         };
-        let _ = self.sender.send(say(Out::Acks(acks)));
+        let _ = self.sender.send(response(Out::Acks(acks)));
         self.shared.changed.notify_waiters();
     }
 
-    fn cut(&self) -> bool {
+    fn disconnect(&self) -> bool {
         let _ = self
             .sender
             .send(Err(Status::unavailable("the fake cuts the stream")));

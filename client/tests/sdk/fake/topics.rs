@@ -15,7 +15,7 @@ use super::{FakePartition, Shared, State};
 pub(crate) struct Topics(pub(crate) Arc<Shared>, pub(crate) i32);
 pub(crate) struct Cluster(pub(crate) Arc<Shared>, pub(crate) i32);
 
-pub(crate) fn full(name: &str) -> String {
+pub(crate) fn full_name(name: &str) -> String {
     if name.contains('/') {
         name.to_owned()
     } else {
@@ -30,12 +30,12 @@ fn lookup(log: &FakePartition, position: v1::Position) -> u64 {
         Position::LastN(count) => end.saturating_sub(count as u64).max(log.log_start),
         Position::Bound(bound) if bound == v1::Bound::Earliest as i32 => log.log_start,
         Position::Bound(_) => end,
-        Position::TimestampMs(asked) => {
+        Position::TimestampMs(timestamp_ms) => {
             let records = log
                 .batches
                 .iter()
                 .flat_map(|batch| batch.records(1 << 30).expect("valid"));
-            let mut found = records.filter(|stored| stored.record.timestamp_ms >= asked);
+            let mut found = records.filter(|stored| stored.record.timestamp_ms >= timestamp_ms);
             found.next().map_or(end, |stored| stored.offset.get())
         }
     }
@@ -66,13 +66,13 @@ impl TopicService for Topics {
         // Pages of two.
         let token = request.into_inner().page_token;
         let state = self.0.state();
-        let mut left = state
+        let mut remaining = state
             .topics
             .iter()
             .filter(|(name, _)| **name > token)
             .peekable();
         let mut topics = Vec::new();
-        while let Some((name, partitions)) = left.next_if(|_| topics.len() < 2) {
+        while let Some((name, partitions)) = remaining.next_if(|_| topics.len() < 2) {
             let (name, partitions) = (name.clone(), partitions.len() as i32);
             topics.push(v1::Topic {
                 name,
@@ -84,7 +84,7 @@ impl TopicService for Topics {
             .last()
             .map(|topic| topic.name.clone())
             .unwrap_or_default();
-        let next_page_token = if left.peek().is_some() {
+        let next_page_token = if remaining.peek().is_some() {
             last
         } else {
             String::new()
@@ -99,21 +99,21 @@ impl TopicService for Topics {
         &self,
         request: Request<v1::ListOffsetsRequest>,
     ) -> Result<Response<v1::ListOffsetsResponse>, Status> {
-        let asked_id = super::asked(&request, self.1);
+        let broker_id = super::direct_broker(&request, self.1);
         let request = request.into_inner();
         let state = self.0.state();
-        let name = full(&request.topic);
+        let name = full_name(&request.topic);
         let topic = &state.topics[&name];
-        let answer = |asked: v1::ListOffsetsPartition| v1::PartitionOffset {
-            partition: asked.partition,
+        let response = |query: v1::ListOffsetsPartition| v1::PartitionOffset {
+            partition: query.partition,
             offset: lookup(
-                &topic[asked.partition as usize],
-                asked.position.expect("set"),
+                &topic[query.partition as usize],
+                query.position.expect("set"),
             ) as i64,
-            error: state.led_elsewhere(asked_id, &name, asked.partition),
+            error: state.not_leader_error(broker_id, &name, query.partition),
             ..v1::PartitionOffset::default()
         };
-        let offsets = request.partitions.into_iter().map(answer).collect();
+        let offsets = request.partitions.into_iter().map(response).collect();
         Ok(Response::new(v1::ListOffsetsResponse { offsets }))
     }
 
@@ -153,10 +153,10 @@ impl ClusterService for Cluster {
             brokers: brokers(&state),
             ..v1::Metadata::default()
         };
-        for asked in request.into_inner().topics {
-            let name = full(&asked);
+        for requested in request.into_inner().topics {
+            let name = full_name(&requested);
             let Some(partitions) = state.topics.get(&name) else {
-                metadata.missing_topics.push(asked);
+                metadata.missing_topics.push(requested);
                 continue;
             };
             let partition = |(partition, log): (usize, &FakePartition)| v1::PartitionMetadata {

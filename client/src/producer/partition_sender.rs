@@ -22,7 +22,7 @@ use headwater_record::{Batch, ProducerIdentity};
 use super::config::ProducerConfig;
 use super::delivery::Outcome;
 use super::identity::Identity;
-use super::queue::{Content, Draft, Ticket};
+use super::queue::{Content, Ticket, UnsentBatch};
 use crate::backoff::Backoff;
 use crate::clock::BootTime;
 use crate::error::Error;
@@ -33,16 +33,16 @@ pub(super) type Resolved = (Ticket, Outcome);
 
 /// The in-flight batches of one partition.
 #[derive(Debug)]
-pub(super) struct Lane {
+pub(super) struct PartitionSender {
     topic: Arc<str>,
     partition: u32,
     idempotent: bool,
     /// The delivery timeout. Older batches are not sent.
     timeout: Duration,
-    in_flight: VecDeque<Sent>,
+    in_flight: VecDeque<InFlightBatch>,
     identity: Option<Identity>,
     /// An identity that must not be reused for this partition.
-    spent: Option<Identity>,
+    retired_identity: Option<Identity>,
     /// Sequence number of the first in-flight batch, which follows the last stored one.
     front_sequence: i32,
     /// Sequence number of the next batch to be added.
@@ -53,12 +53,12 @@ pub(super) struct Lane {
     broken: bool,
     /// The broker has rejected a batch of this window, so it stores none of the later ones. This
     /// does not hold after an unknown outcome.
-    refused: bool,
+    rejected: bool,
     repair: Repair,
     /// The last retriable rejection, until a batch is stored.
-    refusal: Option<Error>,
+    rejection: Option<Error>,
     /// The end of the retry backoff.
-    pause_until: Option<BootTime>,
+    backoff_until: Option<BootTime>,
     backoff: Backoff,
 }
 
@@ -74,7 +74,7 @@ enum Repair {
 }
 
 #[derive(Debug)]
-struct Sent {
+struct InFlightBatch {
     ticket: Ticket,
     batch: Batch,
     created: BootTime,
@@ -90,32 +90,32 @@ enum SendState {
     /// Sent with this request sequence number, and awaiting the response.
     Outstanding(i64),
     /// To be resent once all outstanding batches have a response.
-    Refused,
+    Rejected,
 }
 
-impl Lane {
+impl PartitionSender {
     pub(super) fn new(
         topic: Arc<str>,
         partition: u32,
         config: &ProducerConfig,
         backoff: Backoff,
-    ) -> Lane {
-        Lane {
+    ) -> PartitionSender {
+        PartitionSender {
             topic,
             partition,
             idempotent: config.idempotent,
             timeout: config.delivery_timeout,
             in_flight: VecDeque::new(),
             identity: None,
-            spent: None,
+            retired_identity: None,
             front_sequence: 0,
             next_sequence: 0,
             window: 0,
             broken: false,
-            refused: false,
+            rejected: false,
             repair: Repair::Resend,
-            refusal: None,
-            pause_until: None,
+            rejection: None,
+            backoff_until: None,
             backoff,
         }
     }
@@ -137,12 +137,12 @@ impl Lane {
     }
 
     /// Whether any batch is awaiting a response.
-    pub(super) fn is_waiting(&self) -> bool {
+    pub(super) fn has_outstanding(&self) -> bool {
         let mut sent = self.in_flight.iter();
         sent.any(|sent| matches!(sent.state, SendState::Outstanding(_)))
     }
 
-    /// Whether [`adopt`](Lane::adopt) must be called before anything can be sent.
+    /// Whether [`adopt`](PartitionSender::adopt) must be called before anything can be sent.
     pub(super) fn needs_identity(&self) -> bool {
         self.idempotent && self.identity.is_none()
     }
@@ -151,7 +151,7 @@ impl Lane {
     #[must_use]
     pub(super) fn adopt(&mut self, identity: Identity) -> bool {
         assert!(self.needs_identity());
-        if self.spent == Some(identity) {
+        if self.retired_identity == Some(identity) {
             return false;
         }
         self.identity = Some(identity);
@@ -161,20 +161,20 @@ impl Lane {
     }
 
     /// The end of the backoff, if it is after `now`.
-    pub(super) fn paused_until(&self, now: BootTime) -> Option<BootTime> {
-        self.pause_until.filter(|until| *until > now)
+    pub(super) fn backoff_deadline(&self, now: BootTime) -> Option<BootTime> {
+        self.backoff_until.filter(|until| *until > now)
     }
 
     /// Whether another batch may be added.
-    pub(super) fn has_room(&self, batches_max: usize, now: BootTime) -> bool {
+    pub(super) fn has_capacity(&self, batches_max: usize, now: BootTime) -> bool {
         self.may_send(now) && self.in_flight.len() < batches_max
     }
 
     /// Builds a batch and appends it. Returns its failed outcome if it cannot be encoded.
-    pub(super) fn push(&mut self, draft: Draft) -> Result<(), Resolved> {
+    pub(super) fn push(&mut self, unsent: UnsentBatch) -> Result<(), Resolved> {
         assert!(!self.needs_identity());
         let producer = self.producer(self.next_sequence);
-        let built = match (draft.content, producer) {
+        let built = match (unsent.content, producer) {
             (Content::Records(builder), Some(producer)) => builder.producer(producer).build(),
             (Content::Records(builder), None) => builder.build(),
             (Content::Batch(batch), Some(producer)) => Ok(batch.produced_by(producer)),
@@ -182,13 +182,13 @@ impl Lane {
         };
         let batch = match built {
             Ok(batch) => batch,
-            Err(error) => return Err((draft.ticket, Err(error.into()))),
+            Err(error) => return Err((unsent.ticket, Err(error.into()))),
         };
-        self.next_sequence = sequence_behind(self.next_sequence, &batch);
-        self.in_flight.push_back(Sent {
-            ticket: draft.ticket,
+        self.next_sequence = sequence_after(self.next_sequence, &batch);
+        self.in_flight.push_back(InFlightBatch {
+            ticket: unsent.ticket,
             batch,
-            created: draft.created,
+            created: unsent.created,
             state: SendState::Queued,
             maybe_stored: false,
         });
@@ -205,8 +205,8 @@ impl Lane {
         (now.since(next.created) < self.timeout).then_some(&next.batch)
     }
 
-    /// Marks the batch returned by [`to_send`](Lane::to_send) as sent.
-    pub(super) fn sent(&mut self, request_seq: i64) {
+    /// Marks the batch returned by [`to_send`](PartitionSender::to_send) as sent.
+    pub(super) fn on_sent(&mut self, request_seq: i64) {
         let mut queued = self
             .in_flight
             .iter_mut()
@@ -216,32 +216,36 @@ impl Lane {
     }
 
     /// Handles the broker's response to a request. A response to an abandoned request is ignored.
-    pub(super) fn answered(
+    pub(super) fn on_response(
         &mut self,
         request_seq: i64,
         ack: v1::PartitionAck,
         now: BootTime,
         resolved: &mut Vec<Resolved>,
     ) {
-        let asked = SendState::Outstanding(request_seq);
-        let Some(index) = self.in_flight.iter().position(|sent| sent.state == asked) else {
+        let expected = SendState::Outstanding(request_seq);
+        let Some(index) = self
+            .in_flight
+            .iter()
+            .position(|sent| sent.state == expected)
+        else {
             return;
         };
         match ack.error {
-            None => self.stored(index, &ack, resolved),
-            Some(error) => self.refused(index, error, resolved),
+            None => self.on_stored(index, &ack, resolved),
+            Some(error) => self.on_rejected(index, error, resolved),
         }
-        self.settle_if_answered(now, resolved);
+        self.recover_if_idle(now, resolved);
     }
 
     /// Handles a lost connection. Outstanding batches may have been stored.
-    pub(super) fn disconnected(&mut self, now: BootTime, resolved: &mut Vec<Resolved>) {
-        self.doubt_outstanding();
+    pub(super) fn on_disconnect(&mut self, now: BootTime, resolved: &mut Vec<Resolved>) {
+        self.mark_outstanding_in_doubt();
         self.broken = true;
         if !self.idempotent {
-            self.resolve_doubtful("the connection broke before the answer", resolved);
+            self.fail_in_doubt("the connection broke before the answer", resolved);
         }
-        self.settle_if_answered(now, resolved);
+        self.recover_if_idle(now, resolved);
     }
 
     /// Fails batches that have exceeded the delivery timeout.
@@ -250,21 +254,21 @@ impl Lane {
             if now.since(front.created) < self.timeout {
                 return;
             }
-            let outstanding = matches!(front.state, SendState::Outstanding(_)) && !self.refused;
+            let outstanding = matches!(front.state, SendState::Outstanding(_)) && !self.rejected;
             if front.maybe_stored || outstanding {
                 // All later batches were sent on the assumption that this one is stored.
-                self.doubt_outstanding();
+                self.mark_outstanding_in_doubt();
                 self.broken = true;
                 self.repair = Repair::Renew;
                 let cause = format!("no answer within {:?}", self.timeout);
-                self.resolve_doubtful(&cause, resolved);
+                self.fail_in_doubt(&cause, resolved);
             } else {
                 let front = self.in_flight.pop_front().expect("checked above");
                 resolved.push((front.ticket, self.not_stored()));
                 self.broken = true;
                 self.repair = self.repair.max(Repair::Renumber);
             }
-            self.settle_if_answered(now, resolved);
+            self.recover_if_idle(now, resolved);
         }
     }
 
@@ -276,7 +280,7 @@ impl Lane {
             partition: self.partition,
             after: self.timeout,
             cause: self
-                .refusal
+                .rejection
                 .as_ref()
                 .map_or_else(unreachable, Error::to_string),
         })
@@ -284,8 +288,8 @@ impl Lane {
 
     /// Fails all batches with `error`.
     pub(super) fn fail(&mut self, error: &Error, resolved: &mut Vec<Resolved>) {
-        self.doubt_outstanding();
-        self.resolve_doubtful(&error.to_string(), resolved);
+        self.mark_outstanding_in_doubt();
+        self.fail_in_doubt(&error.to_string(), resolved);
         resolved.extend(
             self.in_flight
                 .drain(..)
@@ -293,13 +297,13 @@ impl Lane {
         );
         self.broken = true;
         self.repair = Repair::Renew;
-        self.settle(BootTime::now());
+        self.recover(BootTime::now());
     }
 
     /// Fails the batches that are certainly not stored. The others continue until their outcome is
     /// known.
-    pub(super) fn give_up_unstored(&mut self, error: &Error, resolved: &mut Vec<Resolved>) {
-        let is_unstored = |sent: &mut Sent| {
+    pub(super) fn abort_unstored(&mut self, error: &Error, resolved: &mut Vec<Resolved>) {
+        let is_unstored = |sent: &mut InFlightBatch| {
             !sent.maybe_stored && !matches!(sent.state, SendState::Outstanding(_))
         };
         while let Some(sent) = self.in_flight.pop_back_if(is_unstored) {
@@ -308,34 +312,35 @@ impl Lane {
     }
 
     fn may_send(&self, now: BootTime) -> bool {
-        !self.broken && !self.needs_identity() && self.paused_until(now).is_none()
+        !self.broken && !self.needs_identity() && self.backoff_deadline(now).is_none()
     }
 
-    fn stored(&mut self, index: usize, ack: &v1::PartitionAck, resolved: &mut Vec<Resolved>) {
-        let is_doubtful = |sent: &Sent| sent.state == SendState::Refused && sent.maybe_stored;
+    fn on_stored(&mut self, index: usize, ack: &v1::PartitionAck, resolved: &mut Vec<Resolved>) {
+        let is_doubtful =
+            |sent: &InFlightBatch| sent.state == SendState::Rejected && sent.maybe_stored;
         if self.in_flight.iter().take(index).any(is_doubtful) {
             // An earlier batch is in doubt and will be resent, so resend this one too.
             let sent = &mut self.in_flight[index];
-            (sent.state, sent.maybe_stored) = (SendState::Refused, true);
+            (sent.state, sent.maybe_stored) = (SendState::Rejected, true);
             return;
         }
         let sent = self
             .in_flight
             .remove(index)
             .expect("the caller has found it");
-        self.front_sequence = sequence_behind(self.front_sequence, &sent.batch);
-        self.refusal = None;
+        self.front_sequence = sequence_after(self.front_sequence, &sent.batch);
+        self.rejection = None;
         self.backoff.reset();
         let outcome = BatchAck::from_wire(self.partition, ack);
         resolved.push((sent.ticket, Ok(outcome)));
     }
 
-    fn refused(&mut self, index: usize, error: v1::Error, resolved: &mut Vec<Resolved>) {
+    fn on_rejected(&mut self, index: usize, error: v1::Error, resolved: &mut Vec<Resolved>) {
         self.broken = true;
         let order_broken = error.reason == "ORDER_BROKEN";
         let unknown_producer = error.reason == "UNKNOWN_PRODUCER";
         let outcome_unknown = error.reason == "OUTCOME_UNKNOWN";
-        self.refused |= !outcome_unknown;
+        self.rejected |= !outcome_unknown;
         let sequence_lost = unknown_producer
             || matches!(
                 error.reason.as_str(),
@@ -352,8 +357,8 @@ impl Lane {
         sent.maybe_stored |= outcome_unknown;
         if !sent.maybe_stored {
             // Leaders store batches in sequence order, so the later ones are not stored either.
-            let behind = self.in_flight.range_mut(index + 1..);
-            behind.for_each(|sent| sent.maybe_stored = false);
+            let later = self.in_flight.range_mut(index + 1..);
+            later.for_each(|sent| sent.maybe_stored = false);
         }
         let sent = &mut self.in_flight[index];
         if sequence_lost || (sent.maybe_stored && !retriable) {
@@ -362,9 +367,9 @@ impl Lane {
         // An `UNKNOWN_PRODUCER` batch that was rejected on its only attempt is certainly not
         // stored.
         if retriable || (unknown_producer && !sent.maybe_stored) {
-            sent.state = SendState::Refused;
+            sent.state = SendState::Rejected;
             if !order_broken {
-                self.refusal = Some(error);
+                self.rejection = Some(error);
             }
             return;
         }
@@ -381,43 +386,43 @@ impl Lane {
     }
 
     /// Marks outstanding batches as possibly stored, unless an earlier batch was rejected.
-    fn doubt_outstanding(&mut self) {
+    fn mark_outstanding_in_doubt(&mut self) {
         for sent in &mut self.in_flight {
             if matches!(sent.state, SendState::Outstanding(_)) {
-                sent.maybe_stored |= !self.refused;
-                sent.state = SendState::Refused;
+                sent.maybe_stored |= !self.rejected;
+                sent.state = SendState::Rejected;
             }
         }
     }
 
-    fn settle_if_answered(&mut self, now: BootTime, resolved: &mut Vec<Resolved>) {
-        if !self.broken || self.is_waiting() {
+    fn recover_if_idle(&mut self, now: BootTime, resolved: &mut Vec<Resolved>) {
+        if !self.broken || self.has_outstanding() {
             return;
         }
         if self.repair == Repair::Renew {
-            self.resolve_doubtful("the broker has lost its place in the sequence", resolved);
+            self.fail_in_doubt("the broker has lost its place in the sequence", resolved);
         }
-        self.settle(now);
+        self.recover(now);
     }
 
     /// Repairs the sequence and opens a higher window. No batch may be outstanding.
-    fn settle(&mut self, now: BootTime) {
+    fn recover(&mut self, now: BootTime) {
         match std::mem::replace(&mut self.repair, Repair::Resend) {
             Repair::Resend => {}
             Repair::Renumber => self.renumber(),
             Repair::Renew => {
-                self.spent = self.identity.take().or(self.spent);
+                self.retired_identity = self.identity.take().or(self.retired_identity);
                 assert!(self.in_flight.iter().all(|sent| !sent.maybe_stored));
             }
         }
-        if self.refusal.is_some() {
-            self.pause_until = Some(now.after(self.backoff.next_pause()));
+        if self.rejection.is_some() {
+            self.backoff_until = Some(now.after(self.backoff.next_delay()));
         }
         for sent in &mut self.in_flight {
             sent.state = SendState::Queued;
         }
         self.broken = false;
-        self.refused = false;
+        self.rejected = false;
         self.window += 1;
     }
 
@@ -436,13 +441,13 @@ impl Lane {
                 );
                 sent.batch = sent.batch.produced_by(producer);
             }
-            sequence = sequence_behind(sequence, &sent.batch);
+            sequence = sequence_after(sequence, &sent.batch);
         }
         self.next_sequence = sequence;
     }
 
     /// Fails the batches that may be stored with `OutcomeUnknown`. They are never resent.
-    fn resolve_doubtful(&mut self, cause: &str, resolved: &mut Vec<Resolved>) {
+    fn fail_in_doubt(&mut self, cause: &str, resolved: &mut Vec<Resolved>) {
         while self.in_flight.front().is_some_and(|sent| sent.maybe_stored) {
             let sent = self.in_flight.pop_front().expect("checked above");
             let error = self.outcome_unknown(&sent.batch, cause);
@@ -474,7 +479,7 @@ impl Lane {
 }
 
 /// The sequence number after a batch. It wraps to 0 after `i32::MAX`.
-fn sequence_behind(sequence: i32, batch: &Batch) -> i32 {
+fn sequence_after(sequence: i32, batch: &Batch) -> i32 {
     let next = (i64::from(sequence) + i64::from(batch.header().record_count)) % (1 << 31);
     i32::try_from(next).expect("is below 2^31")
 }

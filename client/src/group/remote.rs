@@ -1,0 +1,120 @@
+//! A member's state for partitions that its coordinator does not lead. Their records do not arrive
+//! on the member's stream, but are fetched from the leaders by the [`reader`](super::reader).
+
+use super::member::{Member, Queued};
+use super::partition::{AssignedPartition, RemoteFetch};
+use super::reader::{ReadEvent, ReadResult, ReaderCommand};
+use super::{GroupEvent, GroupPartition};
+use crate::consumer::ConsumerBatch;
+use crate::record::Position;
+
+impl Member {
+    /// Starts fetching a partition from its leader at `position`.
+    pub(super) fn start_remote(&mut self, partition: &GroupPartition, position: Position) {
+        let Some(owned) = self.partitions.get_mut(partition) else {
+            return;
+        };
+        self.last_command_id += 1;
+        let start = owned.remote.as_ref().and_then(|it| it.start);
+        owned.remote = Some(RemoteFetch {
+            command_id: Some(self.last_command_id),
+            start,
+        });
+        self.commands.push(ReaderCommand::Read {
+            id: self.last_command_id,
+            partition: partition.clone(),
+            position,
+        });
+    }
+
+    /// Stops fetching a remote partition until it is started again.
+    fn stop_remote(&mut self, partition: &GroupPartition) {
+        let owned = self.partitions.get_mut(partition);
+        let remote = owned.and_then(|owned| owned.remote.as_mut());
+        if remote.is_some_and(|remote| remote.command_id.take().is_some()) {
+            self.commands.push(ReaderCommand::Stop(partition.clone()));
+        }
+    }
+
+    /// Stops remote partitions that are revoked or paused, and restarts those that are neither.
+    pub(super) fn reconcile_remote(&mut self) {
+        let is_remote = |(_, owned): &(&GroupPartition, &AssignedPartition)| owned.remote.is_some();
+        let owned = self.partitions.iter().filter(is_remote);
+        let changed = owned.filter_map(|(partition, owned)| {
+            let is_suspended = owned.is_revoked || self.paused.contains(partition);
+            let remote = owned.remote.as_ref()?;
+            let position = Position::Offset(owned.cursor.position);
+            let position = remote.start.unwrap_or(position);
+            let is_changed = is_suspended == remote.command_id.is_some();
+            is_changed.then(|| (partition.clone(), is_suspended, position))
+        });
+        for (partition, is_suspended, position) in changed.collect::<Vec<_>>() {
+            if is_suspended {
+                self.drop_queued(|item| *item == partition);
+                self.stop_remote(&partition);
+            } else {
+                self.start_remote(&partition, position);
+            }
+        }
+    }
+
+    /// Takes the pending commands for the reader.
+    pub(super) fn take_commands(&mut self) -> Vec<ReaderCommand> {
+        std::mem::take(&mut self.commands)
+    }
+
+    /// Whether the member can accept a batch from the reader. It buffers at most one.
+    pub(super) fn can_accept_batch(&self) -> bool {
+        let is_batch = |item: &Queued| matches!(item, Queued::Batch(_));
+        !self.queue.iter().any(is_batch)
+    }
+
+    /// Handles a result from the reader.
+    pub(super) fn on_remote_result(&mut self, result: ReadResult) {
+        let ReadResult {
+            command_id,
+            partition,
+            event,
+        } = result;
+        let Some(owned) = self.partitions.get_mut(&partition) else {
+            return;
+        };
+        let Some(remote) = owned
+            .remote
+            .as_mut()
+            .filter(|it| it.command_id == Some(command_id))
+        else {
+            return;
+        };
+        match event {
+            ReadEvent::Started(offset) => {
+                owned.cursor.position = offset;
+                owned.processed = offset;
+                owned.is_stopped = false;
+                if remote.start.take().is_some() {
+                    // Commit the start offset. Otherwise a member that takes over before the next
+                    // commit would resolve a different one.
+                    self.start_offsets.insert(partition, offset);
+                }
+            }
+            ReadEvent::Batch(batch) => self.queue.push_back(Queued::Batch(batch)),
+            ReadEvent::Failed(error) if owned.is_stopped => {
+                owned.is_stopped = false;
+                self.seek_error = Some(error);
+            }
+            ReadEvent::Failed(error) => self.queue.push_back(Queued::Failed(error)),
+        }
+    }
+
+    /// Delivers a remotely fetched batch, unless the partition is no longer assigned.
+    pub(super) fn deliver_remote_batch(&mut self, batch: ConsumerBatch) -> Option<GroupEvent> {
+        let partition = GroupPartition {
+            topic: batch.topic.clone(),
+            partition: batch.partition,
+        };
+        let owned = self.partitions.get_mut(&partition)?;
+        owned.cursor.position = batch.next_offset;
+        self.set_in_progress(partition, batch.next_offset);
+        Some(GroupEvent::Batch(batch))
+    }
+}
