@@ -121,14 +121,15 @@ fn is_plugin(name: &OsStr) -> bool {
 
 /// Builds the complete clap command tree.
 pub(crate) fn command() -> clap::Command {
-    let ours = expand_paths(Cli::command());
-    let flags: Vec<Arg> = ours
+    let command = expand_paths(Cli::command());
+    let flags: Vec<Arg> = command
         .get_arguments()
         .filter_map(|arg| for_kubernetes(arg.clone()))
         .collect();
     let namespace = flags.iter().find(|flag| flag.get_id() == "namespace");
     let namespace = namespace.cloned();
-    ours.mut_subcommand("k8s", |k8s| k8s.args(flags))
+    command
+        .mut_subcommand("k8s", |k8s| k8s.args(flags))
         .mut_subcommand("context", |context| {
             context.mut_subcommand("import", |import| import.args(namespace))
         })
@@ -167,13 +168,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_lines_are_sound() {
+    fn clap_definitions_are_valid() {
         command().debug_assert();
         plugin().debug_assert();
     }
 
     #[test]
-    fn the_plugin_is_known_by_its_name() {
+    fn plugin_is_detected_by_binary_name() {
         let check = |name: &str, plugin| assert_eq!(is_plugin(OsStr::new(name)), plugin, "{name}");
         check("/usr/local/bin/kubectl-headwater", true);
         check("kubectl_headwater", true);
@@ -183,13 +184,13 @@ mod tests {
     }
 
     #[test]
-    fn the_namespace_may_stand_anywhere() {
-        let places: [&[&str]; 3] = [
+    fn namespace_flag_is_accepted_in_any_position() {
+        let command_lines: [&[&str]; 3] = [
             &["headwater", "-n", "shop", "k8s", "status"],
             &["headwater", "k8s", "-n", "shop", "status"],
             &["headwater", "k8s", "status", "-n", "shop"],
         ];
-        for args in places {
+        for args in command_lines {
             let matches = command().try_get_matches_from(args).unwrap();
             let cli = Cli::from_arg_matches(&matches).unwrap();
             assert_eq!(cli.global.namespace.as_deref(), Some("shop"), "{args:?}");

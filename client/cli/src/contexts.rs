@@ -7,7 +7,7 @@ use headwater_settings::{expand_home, yaml};
 use serde::{Deserialize, Serialize};
 
 use crate::failure::{Exit, Failure, Outcome};
-use crate::place::{Context, Place};
+use crate::location::{Context, Location};
 
 /// Environment variable that names the file.
 pub(crate) const CONTEXTS_ENV: &str = "HEADWATER_CONTEXTS";
@@ -41,7 +41,7 @@ impl Contexts {
                 .why("none of HEADWATER_CONTEXTS, XDG_CONFIG_HOME and HOME is set")
                 .fix("export HEADWATER_CONTEXTS=/path/to/config.yaml")
         })?;
-        expand_home(&path).map_err(|why| unusable("locate", &path, why))
+        expand_home(&path).map_err(|why| file_error("locate", &path, why))
     }
 
     /// Reads the file. A missing file counts as empty.
@@ -51,31 +51,31 @@ impl Contexts {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
                 return Ok(Contexts::default());
             }
-            Err(error) => return Err(unusable("read", path, error)),
+            Err(error) => return Err(file_error("read", path, error)),
         };
         if text.trim().is_empty() {
             return Ok(Contexts::default());
         }
         yaml::parse(&text, |text| serde_yaml::from_str(text)).map_err(|error| {
-            unusable("understand", path, error).fix("correct the file, or remove it")
+            file_error("understand", path, error).fix("correct the file, or remove it")
         })
     }
 
     /// Writes the file atomically.
     pub(crate) fn save(&self, path: &Path) -> Outcome {
-        let text = serde_yaml::to_string(self).map_err(|error| unusable("write", path, error))?;
+        let text = serde_yaml::to_string(self).map_err(|error| file_error("write", path, error))?;
         if let Some(dir) = path.parent() {
-            std::fs::create_dir_all(dir).map_err(|error| unusable("write", path, error))?;
+            std::fs::create_dir_all(dir).map_err(|error| file_error("write", path, error))?;
         }
         let new = path.with_extension("yaml.new");
         std::fs::write(&new, text)
             .and_then(|()| std::fs::rename(&new, path))
-            .map_err(|error| unusable("write", path, error))
+            .map_err(|error| file_error("write", path, error))
     }
 
     /// Adds or replaces a context, and makes it the current one if `activate` is set.
-    pub(crate) fn put(&mut self, context: Context, uses: bool) {
-        if uses {
+    pub(crate) fn put(&mut self, context: Context, activate: bool) {
+        if activate {
             self.current = Some(context.name.clone());
         }
         let known = self.contexts.iter_mut();
@@ -104,13 +104,13 @@ impl Contexts {
     }
 }
 
-fn unusable(doing: &str, path: &Path, error: impl std::fmt::Display) -> Failure {
-    Failure::new(format!("cannot {doing} {}", path.display())).why(error.to_string())
+fn file_error(action: &str, path: &Path, error: impl std::fmt::Display) -> Failure {
+    Failure::new(format!("cannot {action} {}", path.display())).why(error.to_string())
 }
 
 /// The cluster selection of one configuration layer: flags or environment.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Choice {
+pub(crate) struct Selection {
     /// `--context`.
     pub(crate) context: Option<String>,
     /// `--endpoint`.
@@ -119,11 +119,11 @@ pub(crate) struct Choice {
     pub(crate) namespace: Option<String>,
 }
 
-impl Choice {
+impl Selection {
     /// Reads the `HEADWATER_*` variables.
-    pub(crate) fn from_env() -> Choice {
+    pub(crate) fn from_env() -> Selection {
         let var = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-        Choice {
+        Selection {
             context: var("HEADWATER_CONTEXT"),
             endpoint: var(headwater_client::ENDPOINT_ENV),
             namespace: var("HEADWATER_NAMESPACE"),
@@ -134,7 +134,7 @@ impl Choice {
 /// The cluster that a command connects to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Target {
-    pub(crate) place: Place,
+    pub(crate) location: Location,
     /// The source of the selection, for display.
     pub(crate) origin: String,
     /// Namespace of unqualified topic names. `None` means the cluster's default.
@@ -144,7 +144,11 @@ pub(crate) struct Target {
 impl Target {
     /// Flags override the environment, which overrides the file. Within a layer, an endpoint
     /// overrides a context.
-    pub(crate) fn resolve(flags: &Choice, env: &Choice, contexts: &Contexts) -> Outcome<Target> {
+    pub(crate) fn resolve(
+        flags: &Selection,
+        env: &Selection,
+        contexts: &Contexts,
+    ) -> Outcome<Target> {
         let mut namespace = flags.namespace.clone().or_else(|| env.namespace.clone());
         let layers = [
             (
@@ -162,7 +166,7 @@ impl Target {
         for (endpoint, context, origin) in layers {
             if let Some(endpoint) = endpoint {
                 return Ok(Target {
-                    place: Place::Endpoint(endpoint.clone()),
+                    location: Location::Endpoint(endpoint.clone()),
                     origin: origin.to_owned(),
                     namespace,
                 });
@@ -171,14 +175,14 @@ impl Target {
                 let context = contexts.get(name)?;
                 namespace = namespace.or_else(|| context.namespace.clone());
                 return Ok(Target {
-                    place: context.place.clone(),
+                    location: context.place.clone(),
                     origin: format!("context {name}"),
                     namespace,
                 });
             }
         }
         Ok(Target {
-            place: Place::Endpoint(ENDPOINT_DEFAULT.to_owned()),
+            location: Location::Endpoint(ENDPOINT_DEFAULT.to_owned()),
             origin: "the default".to_owned(),
             namespace,
         })
@@ -200,7 +204,7 @@ mod tests {
     fn contexts() -> Contexts {
         let context = |name: &str, namespace: Option<&str>| Context {
             name: name.to_owned(),
-            place: Place::Endpoint(format!("{name}:7650")),
+            place: Location::Endpoint(format!("{name}:7650")),
             namespace: namespace.map(str::to_owned),
         };
         Contexts {
@@ -209,8 +213,12 @@ mod tests {
         }
     }
 
-    fn choice(context: Option<&str>, endpoint: Option<&str>, namespace: Option<&str>) -> Choice {
-        Choice {
+    fn selection(
+        context: Option<&str>,
+        endpoint: Option<&str>,
+        namespace: Option<&str>,
+    ) -> Selection {
+        Selection {
             context: context.map(str::to_owned),
             endpoint: endpoint.map(str::to_owned),
             namespace: namespace.map(str::to_owned),
@@ -218,28 +226,32 @@ mod tests {
     }
 
     #[test]
-    fn flags_win_over_the_environment_and_that_over_the_file() {
-        let none = Choice::default();
-        let env = choice(None, Some("env:1"), None);
-        let check = |flags: &Choice, env: &Choice, endpoint: &str| {
+    fn flags_override_the_environment_which_overrides_the_file() {
+        let none = Selection::default();
+        let env = selection(None, Some("env:1"), None);
+        let check = |flags: &Selection, env: &Selection, endpoint: &str| {
             let target = Target::resolve(flags, env, &contexts()).unwrap();
-            assert_eq!(target.place, Place::Endpoint(endpoint.to_owned()));
+            assert_eq!(target.location, Location::Endpoint(endpoint.to_owned()));
         };
         check(&none, &none, "home:7650");
         check(&none, &env, "env:1");
-        check(&choice(Some("work"), None, None), &env, "work:7650");
-        check(&choice(Some("work"), Some("flag:1"), None), &env, "flag:1");
+        check(&selection(Some("work"), None, None), &env, "work:7650");
+        check(
+            &selection(Some("work"), Some("flag:1"), None),
+            &env,
+            "flag:1",
+        );
         let target = Target::resolve(&none, &none, &Contexts::default()).unwrap();
-        assert_eq!(target.place.to_string(), ENDPOINT_DEFAULT);
+        assert_eq!(target.location.to_string(), ENDPOINT_DEFAULT);
     }
 
     #[test]
-    fn a_context_brings_its_namespace_unless_another_is_given() {
-        let work = choice(Some("work"), None, None);
-        let target = Target::resolve(&work, &Choice::default(), &contexts()).unwrap();
+    fn context_namespace_applies_unless_overridden() {
+        let work = selection(Some("work"), None, None);
+        let target = Target::resolve(&work, &Selection::default(), &contexts()).unwrap();
         assert_eq!(target.topic("orders"), "shop/orders");
         assert_eq!(target.topic("bank/orders"), "bank/orders");
-        let env = choice(None, None, Some("lab"));
+        let env = selection(None, None, Some("lab"));
         let target = Target::resolve(&work, &env, &contexts()).unwrap();
         assert_eq!(target.topic("orders"), "lab/orders");
     }
@@ -247,8 +259,8 @@ mod tests {
     #[test]
     fn an_unknown_context_is_not_found_and_names_the_known_ones() {
         let failure = Target::resolve(
-            &choice(Some("moon"), None, None),
-            &Choice::default(),
+            &selection(Some("moon"), None, None),
+            &Selection::default(),
             &contexts(),
         )
         .unwrap_err();
@@ -257,12 +269,12 @@ mod tests {
     }
 
     #[test]
-    fn the_file_survives_a_round_trip_and_refuses_unknown_keys() {
+    fn the_file_survives_a_round_trip_and_rejects_unknown_keys() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("deep/config.yaml");
         assert_eq!(Contexts::load(&path).unwrap(), Contexts::default());
         let mut contexts = contexts();
-        contexts.put(crate::place::tests::demo(), true);
+        contexts.put(crate::location::tests::demo(), true);
         contexts.save(&path).unwrap();
         assert_eq!(Contexts::load(&path).unwrap(), contexts);
         std::fs::write(&path, "curent: home\n").unwrap();

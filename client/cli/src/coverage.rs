@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::contexts::Target;
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, Format, print};
+use crate::output::{Format, Printable, print};
 use crate::session::Session;
 
 /// Placeholder for a number that no broker reported.
@@ -41,16 +41,16 @@ struct Report<'a, A> {
 
 impl Session {
     /// Connects for a report, preferring a broker that is in contact with the quorum.
-    pub(crate) async fn reporter(&self, doing: &str) -> Outcome<(Admin, Target, Coverage)> {
-        let (admin, target) = self.admin(doing).await?;
+    pub(crate) async fn reporter(&self, action: &str) -> Outcome<(Admin, Target, Coverage)> {
+        let (admin, target) = self.admin(action).await?;
         let reporter = admin.reporter().await;
-        let (admin, cluster) = reporter.map_err(|error| Failure::from_client(doing, &error))?;
-        Ok((admin, target, Coverage::of(&cluster)))
+        let (admin, cluster) = reporter.map_err(|error| Failure::from_client(action, &error))?;
+        Ok((admin, target, Coverage::from_cluster(&cluster)))
     }
 }
 
 impl Coverage {
-    fn of(cluster: &GetClusterResponse) -> Coverage {
+    fn from_cluster(cluster: &GetClusterResponse) -> Coverage {
         Coverage {
             answered_by: cluster.broker_id,
             stale: cluster.in_quorum == Some(false),
@@ -60,13 +60,13 @@ impl Coverage {
     }
 
     /// Adjusts the coverage for a report that any single broker can serve from its metadata.
-    pub(crate) fn of_metadata(mut self) -> Coverage {
+    pub(crate) fn for_metadata(mut self) -> Coverage {
         self.single_broker = false;
         self
     }
 
     /// Records the brokers that did not respond.
-    pub(crate) fn without(mut self, brokers: Vec<UnansweredBroker>) -> Coverage {
+    pub(crate) fn with_unanswered(mut self, brokers: Vec<UnansweredBroker>) -> Coverage {
         let view = |UnansweredBroker { broker_id, error }| Unanswered { broker_id, error };
         self.unanswered = brokers.into_iter().map(view).collect();
         self
@@ -78,12 +78,23 @@ impl Coverage {
 
     /// Prints a report with its gaps: as fields of a document, below a table, or on stderr for a
     /// list of names.
-    pub(crate) fn print(&self, session: &Session, format: Format, answer: &impl Answer) -> Outcome {
+    pub(crate) fn print(
+        &self,
+        session: &Session,
+        format: Format,
+        output: &impl Printable,
+    ) -> Outcome {
         if format == Format::Name {
-            self.gaps().iter().for_each(|gap| session.talk.note(gap));
+            self.gaps().iter().for_each(|gap| session.ui.note(gap));
         }
         let coverage = self;
-        print(format, &Report { answer, coverage })
+        print(
+            format,
+            &Report {
+                answer: output,
+                coverage,
+            },
+        )
     }
 
     fn gaps(&self) -> Vec<String> {
@@ -108,7 +119,7 @@ impl Coverage {
     }
 }
 
-impl<A: Answer> Answer for Report<'_, A> {
+impl<A: Printable> Printable for Report<'_, A> {
     fn table(&self) -> String {
         let mut parts = vec![self.answer.table(), self.coverage.gaps().join("\n")];
         parts.retain(|part| !part.is_empty());
@@ -121,7 +132,7 @@ impl<A: Answer> Answer for Report<'_, A> {
 }
 
 /// Formats a number that may be unknown.
-pub(crate) fn show_known(value: Option<i64>, show: impl Fn(u64) -> String) -> String {
+pub(crate) fn format_known(value: Option<i64>, format: impl Fn(u64) -> String) -> String {
     let value = value.and_then(|value| u64::try_from(value).ok());
-    value.map_or_else(|| UNKNOWN.to_owned(), show)
+    value.map_or_else(|| UNKNOWN.to_owned(), format)
 }

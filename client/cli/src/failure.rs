@@ -28,7 +28,7 @@ pub(crate) enum Exit {
 pub(crate) struct Failure {
     pub(crate) exit: Exit,
     /// One-line summary.
-    pub(crate) what: String,
+    pub(crate) summary: String,
     /// The cause, if known.
     pub(crate) why: Option<String>,
     /// The remedy, as a command if there is one.
@@ -40,18 +40,18 @@ pub(crate) type Outcome<T = ()> = Result<T, Failure>;
 
 impl Failure {
     /// Creates a failure with exit code 1.
-    pub(crate) fn new(what: impl Into<String>) -> Failure {
+    pub(crate) fn new(summary: impl Into<String>) -> Failure {
         Failure {
             exit: Exit::Error,
-            what: what.into(),
+            summary: summary.into(),
             why: None,
             fix: None,
         }
     }
 
     /// Creates a usage error, with exit code 2.
-    pub(crate) fn usage(what: impl Into<String>) -> Failure {
-        Failure::new(what).exit(Exit::Usage)
+    pub(crate) fn usage(summary: impl Into<String>) -> Failure {
+        Failure::new(summary).exit(Exit::Usage)
     }
 
     /// Sets the exit code.
@@ -81,14 +81,14 @@ impl Failure {
 
     /// Whether stdout was closed by its reader (`| head`), which is not an error.
     pub(crate) fn is_broken_pipe(&self) -> bool {
-        self.exit == Exit::Error && self.what == BROKEN_PIPE
+        self.exit == Exit::Error && self.summary == BROKEN_PIPE
     }
 
     /// Converts an SDK error. `action` completes "cannot …", for example "create topic flights".
-    pub(crate) fn from_client(doing: &str, error: &Error) -> Failure {
-        let failure = Failure::new(format!("cannot {doing}")).why(error.to_string());
+    pub(crate) fn from_client(action: &str, error: &Error) -> Failure {
+        let failure = Failure::new(format!("cannot {action}")).why(error.to_string());
         let reason = error.reason();
-        let exit = exit_of(error);
+        let exit = exit_code(error);
         let failure = failure.exit(exit);
         match remedy(error, reason) {
             Some(fix) => failure.fix(fix),
@@ -111,7 +111,7 @@ impl From<std::io::Error> for Failure {
 
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "error: {}", self.what)?;
+        write!(f, "error: {}", self.summary)?;
         if let Some(why) = &self.why {
             write!(f, "\n  why: {}", why.replace('\n', "\n       "))?;
         }
@@ -122,7 +122,7 @@ impl fmt::Display for Failure {
     }
 }
 
-fn exit_of(error: &Error) -> Exit {
+fn exit_code(error: &Error) -> Exit {
     match error {
         Error::Timeout { .. } | Error::DeliveryTimeout { .. } => Exit::Timeout,
         Error::NoSuchPartition { .. } => Exit::NotFound,
@@ -136,7 +136,7 @@ fn exit_of(error: &Error) -> Exit {
 }
 
 fn remedy(error: &Error, reason: &str) -> Option<String> {
-    let fact = |name: &str| error.broker().and_then(|broker| broker.metadata.get(name));
+    let detail = |name: &str| error.broker().and_then(|broker| broker.metadata.get(name));
     let reason = match error {
         // Use the error that blocked delivery until the timeout.
         Error::DeliveryTimeout { cause, .. } if cause.contains("(STORAGE_FULL)") => "STORAGE_FULL",
@@ -149,7 +149,7 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
         "CONNECTION" => "run `headwater doctor` to see how far a request gets".to_owned(),
         "TIMEOUT" => "wait longer with --timeout 2m, or run `headwater doctor`".to_owned(),
         "TOPIC_NOT_FOUND" => {
-            let topic = fact("topic").map_or("NAME", String::as_str);
+            let topic = detail("topic").map_or("NAME", String::as_str);
             format!(
                 "`headwater topic list` lists topics; `headwater topic create {topic}` creates it"
             )
@@ -213,7 +213,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failure_says_what_why_and_the_remedy() {
+    fn failure_shows_summary_cause_and_remedy() {
         let failure = Failure::new("cannot open f")
             .why("no such file")
             .fix("touch f");
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_that_was_overtaken_is_told_where_to_go_on() {
+    fn offset_below_log_start_suggests_where_to_resume() {
         let error = Error::OffsetOutOfRange {
             topic: "t".into(),
             partition: 3,
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_is_named_with_its_remedy_also_when_time_was_up() {
+    fn delivery_timeout_on_a_full_disk_suggests_freeing_space() {
         let error = Error::DeliveryTimeout {
             topic: "t".into(),
             partition: 0,
@@ -264,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broker_that_has_gone_is_for_the_health_of_the_cluster() {
+    fn connect_error_suggests_cluster_health() {
         let error = Error::Connect {
             endpoint: "h:1".into(),
             cause: "refused".into(),

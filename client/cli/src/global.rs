@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::talk::ColorChoice;
+use crate::ui::ColorChoice;
 use crate::units::parse_duration;
 
 /// Flags shared by all commands.

@@ -18,16 +18,16 @@ mod kubernetes;
 #[cfg(not(feature = "kubernetes"))]
 #[path = "kubernetes/absent.rs"]
 mod kubernetes;
-mod moment;
+mod location;
 mod output;
-mod place;
 mod position;
 mod records;
 #[cfg(all(test, feature = "embedded", feature = "kubernetes"))]
 mod reference;
 mod session;
-mod stop;
-mod talk;
+mod signal;
+mod timestamp;
+mod ui;
 mod units;
 mod zone;
 
@@ -37,7 +37,7 @@ use std::process::ExitCode;
 use crate::args::Command;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::session::Session;
-use crate::stop::interrupted;
+use crate::signal::interrupted;
 
 #[cfg(feature = "embedded")]
 #[global_allocator]
@@ -65,12 +65,12 @@ fn main() -> ExitCode {
 fn command_line() -> ExitCode {
     let (global, command) = args::parse();
     let session = Session::new(global);
-    start_log(session.verbose);
+    init_logging(session.verbose);
     let runtime = match tokio::runtime::Runtime::new() {
         Ok(runtime) => runtime,
         Err(error) => {
             session
-                .talk
+                .ui
                 .failure(&Failure::new("cannot start").why(error.to_string()));
             return ExitCode::FAILURE;
         }
@@ -84,7 +84,7 @@ fn command_line() -> ExitCode {
         Err(failure) if failure.is_broken_pipe() => ExitCode::SUCCESS,
         Err(failure) => {
             if !matches!(failure.exit, Exit::Interrupt | Exit::Terminated) {
-                session.talk.failure(&failure);
+                session.ui.failure(&failure);
             }
             ExitCode::from(failure.exit as u8)
         }
@@ -126,7 +126,7 @@ async fn interruptible<T>(command: impl Future<Output = Outcome<T>>) -> Outcome<
 
 /// Initializes logging for the client and, in `quickstart`, the broker. The default level is
 /// `warn`.
-fn start_log(verbose: u8) {
+fn init_logging(verbose: u8) {
     let default = match verbose {
         // API server errors are already reported by the `Failure`.
         0 | 1 => "warn,kube_client=off,rustls_platform_verifier=off",

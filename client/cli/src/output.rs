@@ -39,7 +39,7 @@ pub(crate) struct OutputArgs {
 }
 
 /// A command's output, printable in every `Format`.
-pub(crate) trait Answer: Serialize {
+pub(crate) trait Printable: Serialize {
     /// Renders the output for `-o table`.
     fn table(&self) -> String;
     /// Lists the names for `-o name`.
@@ -47,12 +47,12 @@ pub(crate) trait Answer: Serialize {
 }
 
 /// Prints `output` to stdout in the given format.
-pub(crate) fn print(format: Format, answer: &impl Answer) -> Outcome {
+pub(crate) fn print(format: Format, output: &impl Printable) -> Outcome {
     let text = match format {
-        Format::Table => answer.table(),
-        Format::Json => serde_json::to_string_pretty(answer).map_err(unprintable)?,
-        Format::Yaml => serde_yaml::to_string(answer).map_err(unprintable)?,
-        Format::Name => answer.names().join("\n"),
+        Format::Table => output.table(),
+        Format::Json => serde_json::to_string_pretty(output).map_err(unprintable)?,
+        Format::Yaml => serde_yaml::to_string(output).map_err(unprintable)?,
+        Format::Name => output.names().join("\n"),
     };
     if text.is_empty() {
         return Ok(());
@@ -69,7 +69,7 @@ pub(crate) fn line(text: &str) -> Outcome {
 }
 
 /// Completes when the reader of the stdout pipe exits, as `head` does.
-pub(crate) async fn reader_gone() -> Failure {
+pub(crate) async fn stdout_closed() -> Failure {
     let stdout = std::io::stdout().as_fd().try_clone_to_owned();
     let closed = match stdout.and_then(pipe::Sender::from_owned_fd_unchecked) {
         Ok(stdout) => stdout.ready(Interest::ERROR).await.is_ok(),
@@ -112,7 +112,7 @@ pub(crate) fn columns(
 }
 
 /// Renders `name  value` lines with aligned values.
-pub(crate) fn facts(pairs: &[(&str, String)]) -> String {
+pub(crate) fn key_values(pairs: &[(&str, String)]) -> String {
     let width = pairs.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
     let line = |(name, value): &(&str, String)| format!("{name:width$}   {value}");
     pairs.iter().map(line).collect::<Vec<_>>().join("\n")
@@ -136,8 +136,8 @@ mod tests {
     }
 
     #[test]
-    fn facts_align_their_values() {
+    fn key_values_are_aligned() {
         let pairs = [("id", "1".to_owned()), ("version", "0.1.0".to_owned())];
-        assert_eq!(facts(&pairs), "id        1\nversion   0.1.0");
+        assert_eq!(key_values(&pairs), "id        1\nversion   0.1.0");
     }
 }

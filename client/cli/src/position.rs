@@ -5,12 +5,12 @@ use std::str::FromStr;
 use headwater_client::Position;
 use jiff::Timestamp;
 
-use crate::moment::parse_moment;
+use crate::timestamp::parse_timestamp;
 use crate::units::parse_count;
 
 /// The start position of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum From {
+pub(crate) enum StartPosition {
     /// The oldest record of each partition.
     Begin,
     /// After the newest record of each partition.
@@ -26,7 +26,7 @@ pub(crate) enum From {
 
 /// The exclusive end position of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Until {
+pub(crate) enum EndPosition {
     /// The end of each partition when the command starts.
     End,
     /// The first record of each partition with at least this timestamp, in milliseconds since the
@@ -37,38 +37,38 @@ pub(crate) enum Until {
     Offset(u64),
 }
 
-impl From {
+impl StartPosition {
     /// Converts to the SDK's position. `Last` is requested from each partition and trimmed
     /// afterwards.
     pub(crate) fn position(self) -> Position {
         match self {
-            From::Begin => Position::Earliest,
-            From::End => Position::Latest,
-            From::Last(count) => Position::LastN(count),
-            From::Time(timestamp_ms) => Position::Timestamp(timestamp_ms),
-            From::Offset(offset) => Position::Offset(offset),
+            StartPosition::Begin => Position::Earliest,
+            StartPosition::End => Position::Latest,
+            StartPosition::Last(count) => Position::LastN(count),
+            StartPosition::Time(timestamp_ms) => Position::Timestamp(timestamp_ms),
+            StartPosition::Offset(offset) => Position::Offset(offset),
         }
     }
 }
 
-impl FromStr for From {
+impl FromStr for StartPosition {
     type Err = String;
 
-    fn from_str(text: &str) -> Result<From, String> {
+    fn from_str(text: &str) -> Result<StartPosition, String> {
         match text {
-            "begin" | "start" | "earliest" => return Ok(From::Begin),
-            "end" | "latest" => return Ok(From::End),
+            "begin" | "start" | "earliest" => return Ok(StartPosition::Begin),
+            "end" | "latest" => return Ok(StartPosition::End),
             _ => {}
         }
         if let Some(time) = text.strip_prefix('@') {
-            return moment(time).map(From::Time);
+            return parse_time(time).map(StartPosition::Time);
         }
         if let Some(count) = text.strip_prefix('-') {
-            return parse_count(count).map(From::Last).map_err(|_| {
+            return parse_count(count).map(StartPosition::Last).map_err(|_| {
                 format!("{text:?} is not a count of records; write -10 for the newest ten")
             });
         }
-        text.parse::<u64>().map(From::Offset).map_err(|_| {
+        text.parse::<u64>().map(StartPosition::Offset).map_err(|_| {
             format!(
                 "{text:?} is not a position; write begin, end, -10 (the newest ten), \
                  @2013-01-01T12:00-05:00, @-1h (an hour ago), or an offset"
@@ -77,17 +77,17 @@ impl FromStr for From {
     }
 }
 
-impl FromStr for Until {
+impl FromStr for EndPosition {
     type Err = String;
 
-    fn from_str(text: &str) -> Result<Until, String> {
+    fn from_str(text: &str) -> Result<EndPosition, String> {
         if matches!(text, "end" | "latest") {
-            return Ok(Until::End);
+            return Ok(EndPosition::End);
         }
         if let Some(time) = text.strip_prefix('@') {
-            return moment(time).map(Until::Time);
+            return parse_time(time).map(EndPosition::Time);
         }
-        text.parse::<u64>().map(Until::Offset).map_err(|_| {
+        text.parse::<u64>().map(EndPosition::Offset).map_err(|_| {
             format!(
                 "{text:?} is not an end position; write end, @2013-01-01T12:00-05:00, @-1h (an \
                  hour ago), or an offset"
@@ -96,8 +96,8 @@ impl FromStr for Until {
     }
 }
 
-fn moment(text: &str) -> Result<i64, String> {
-    parse_moment(text, Timestamp::now(), &crate::zone::local())
+fn parse_time(text: &str) -> Result<i64, String> {
+    parse_timestamp(text, Timestamp::now(), &crate::zone::local())
 }
 
 #[cfg(test)]
@@ -105,26 +105,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_kind_of_place_is_read() {
+    fn all_position_forms_are_parsed() {
         let cases = [
-            ("begin", From::Begin),
-            ("end", From::End),
-            ("-5", From::Last(5)),
-            ("-10k", From::Last(10_000)),
-            ("@2013-01-01T12:00-05:00", From::Time(1_357_059_600_000)),
-            ("@1357059600000", From::Time(1_357_059_600_000)),
-            ("42", From::Offset(42)),
+            ("begin", StartPosition::Begin),
+            ("end", StartPosition::End),
+            ("-5", StartPosition::Last(5)),
+            ("-10k", StartPosition::Last(10_000)),
+            (
+                "@2013-01-01T12:00-05:00",
+                StartPosition::Time(1_357_059_600_000),
+            ),
+            ("@1357059600000", StartPosition::Time(1_357_059_600_000)),
+            ("42", StartPosition::Offset(42)),
         ];
         for (text, from) in cases {
             assert_eq!(text.parse(), Ok(from), "{text}");
         }
-        assert_eq!("end".parse(), Ok(Until::End));
-        assert_eq!("42".parse(), Ok(Until::Offset(42)));
-        assert_eq!("@0".parse(), Ok(Until::Time(0)));
+        assert_eq!("end".parse(), Ok(EndPosition::End));
+        assert_eq!("42".parse(), Ok(EndPosition::Offset(42)));
+        assert_eq!("@0".parse(), Ok(EndPosition::Time(0)));
     }
 
     #[test]
-    fn what_is_no_place_is_refused() {
+    fn invalid_positions_are_rejected() {
         for text in [
             "",
             "middle",
@@ -135,10 +138,10 @@ mod tests {
             "4.2",
             "99999999999999999999",
         ] {
-            assert!(text.parse::<From>().is_err(), "{text}");
+            assert!(text.parse::<StartPosition>().is_err(), "{text}");
         }
         for text in ["begin", "-5", "", "soon"] {
-            assert!(text.parse::<Until>().is_err(), "{text}");
+            assert!(text.parse::<EndPosition>().is_err(), "{text}");
         }
     }
 }

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use headwater_client::{Admin, Client, ClientConfig, Error};
 
-use crate::contexts::{Choice, Contexts, Target};
+use crate::contexts::{Contexts, Selection, Target};
 use crate::failure::{Failure, Outcome};
 use crate::global::Global;
 use crate::kubernetes::Tunnel;
-use crate::place::Place;
-use crate::talk::Talk;
+use crate::location::Location;
+use crate::ui::Ui;
 
 /// Maximum time to connect. A shorter `--timeout` also applies.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -21,12 +21,12 @@ const DELIVERY_TIMEOUT_MAX: Duration = Duration::from_secs(120);
 #[derive(Clone, Debug)]
 pub(crate) struct Session {
     /// Prints notes, prompts and progress to stderr.
-    pub(crate) talk: Talk,
+    pub(crate) ui: Ui,
     /// Timeout of each request.
     pub(crate) timeout: Duration,
     /// Verbosity, from 0 to 2.
     pub(crate) verbose: u8,
-    flags: Choice,
+    flags: Selection,
     /// The tunnel to the cluster, used if it is in Kubernetes.
     tunnel: Tunnel,
 }
@@ -34,10 +34,10 @@ pub(crate) struct Session {
 impl Session {
     pub(crate) fn new(global: Global) -> Session {
         Session {
-            talk: Talk::new(global.color, global.quiet),
+            ui: Ui::new(global.color, global.quiet),
             timeout: global.timeout,
             verbose: global.verbose,
-            flags: Choice {
+            flags: Selection {
                 context: global.context,
                 endpoint: global.endpoint,
                 namespace: global.namespace,
@@ -53,12 +53,12 @@ impl Session {
             true => Contexts::path().and_then(|path| Contexts::load(&path)),
             false => Ok(Contexts::default()),
         };
-        let env = Choice::from_env();
+        let env = Selection::from_env();
         // Without a home directory there are no contexts, which is an error only if one is
         // requested.
-        let asks = self.flags.context.is_some() || env.context.is_some();
+        let needs_context = self.flags.context.is_some() || env.context.is_some();
         let contexts = match contexts {
-            Err(failure) if asks || Contexts::path().is_ok() => return Err(failure),
+            Err(failure) if needs_context || Contexts::path().is_ok() => return Err(failure),
             contexts => contexts.unwrap_or_default(),
         };
         Target::resolve(&self.flags, &env, &contexts)
@@ -81,10 +81,10 @@ impl Session {
     }
 
     /// Returns the address to connect to: the cluster's own, or the local end of a tunnel.
-    pub(crate) async fn endpoint(&self, place: &Place) -> Outcome<String> {
-        match place {
-            Place::Endpoint(endpoint) => Ok(endpoint.clone()),
-            Place::Kubernetes(cluster) => self.tunnel.address(cluster, self).await,
+    pub(crate) async fn endpoint(&self, location: &Location) -> Outcome<String> {
+        match location {
+            Location::Endpoint(endpoint) => Ok(endpoint.clone()),
+            Location::Kubernetes(cluster) => self.tunnel.address(cluster, self).await,
         }
     }
 
@@ -102,12 +102,12 @@ impl Session {
     }
 
     /// Connects to the target cluster. `action` completes "cannot …" in errors.
-    pub(crate) async fn connect(&self, doing: &str) -> Outcome<(Client, Target)> {
+    pub(crate) async fn connect(&self, action: &str) -> Outcome<(Client, Target)> {
         let target = self.target()?;
-        let endpoint = self.endpoint(&target.place).await?;
+        let endpoint = self.endpoint(&target.location).await?;
         let client = Client::connect(self.client_config(&endpoint)).await;
         let client = client.map_err(|error| {
-            let mut failure = Failure::from_client(doing, &error);
+            let mut failure = Failure::from_client(action, &error);
             if let Some(why) = &mut failure.why {
                 why.push_str(&format!(" (the address is from {})", target.origin));
             }
@@ -120,15 +120,17 @@ impl Session {
             }
         })?;
         if self.verbose > 0 {
-            self.talk
-                .note(format!("connected to {} ({})", target.place, target.origin));
+            self.ui.note(format!(
+                "connected to {} ({})",
+                target.location, target.origin
+            ));
         }
         Ok((client, target))
     }
 
     /// Like `connect`, but returns the admin client.
-    pub(crate) async fn admin(&self, doing: &str) -> Outcome<(Admin, Target)> {
-        let (client, target) = self.connect(doing).await?;
+    pub(crate) async fn admin(&self, action: &str) -> Outcome<(Admin, Target)> {
+        let (client, target) = self.connect(action).await?;
         Ok((client.admin(), target))
     }
 }

@@ -24,7 +24,7 @@ pub(crate) fn parse_count(text: &str) -> Result<u64, String> {
 }
 
 /// Formats a size, such as `1.5 MiB`.
-pub(crate) fn show_bytes(bytes: u64) -> String {
+pub(crate) fn format_bytes(bytes: u64) -> String {
     const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
     let mut value = bytes as f64;
     let mut unit = 0;
@@ -39,7 +39,7 @@ pub(crate) fn show_bytes(bytes: u64) -> String {
 }
 
 /// Formats a count with thousands separators, such as `336,776`.
-pub(crate) fn show_count(count: u64) -> String {
+pub(crate) fn format_count(count: u64) -> String {
     let digits = count.to_string();
     let mut text = String::with_capacity(digits.len() + digits.len() / 3);
     for (i, digit) in digits.chars().enumerate() {
@@ -52,14 +52,14 @@ pub(crate) fn show_count(count: u64) -> String {
 }
 
 /// Formats a count with its noun: `1 record`, `336,776 records`. A negative count is shown as 0.
-pub(crate) fn show_many(count: impl TryInto<u64>, what: &str) -> String {
+pub(crate) fn pluralize(count: impl TryInto<u64>, noun: &str) -> String {
     let count = count.try_into().unwrap_or(0);
     let plural = if count == 1 { "" } else { "s" };
-    format!("{} {what}{plural}", show_count(count))
+    format!("{} {noun}{plural}", format_count(count))
 }
 
 /// Formats a duration compactly: `7d`, `1h30m`, `2.5s`, `250ms`, `80µs`, `0`.
-pub(crate) fn show_duration(duration: Duration) -> String {
+pub(crate) fn format_duration(duration: Duration) -> String {
     let micros = duration.as_micros();
     if micros == 0 {
         return "0".to_owned();
@@ -92,7 +92,7 @@ pub(crate) fn show_duration(duration: Duration) -> String {
 }
 
 /// Formats an age in its largest unit: `20s`, `4m`, `5h`, `3d`.
-pub(crate) fn show_age(age: Duration) -> String {
+pub(crate) fn format_age(age: Duration) -> String {
     let seconds = age.as_secs();
     let (unit, size) = match seconds {
         0..60 => ("s", 1),
@@ -123,22 +123,22 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shown_is_short() {
-        assert_eq!(show_bytes(999), "999 B");
-        assert_eq!(show_bytes(1536), "1.5 KiB");
-        assert_eq!(show_count(336_776), "336,776");
-        assert_eq!(show_many(1_i32, "record"), "1 record");
-        assert_eq!(show_many(1842_u64, "record"), "1,842 records");
-        assert_eq!(show_duration(Duration::from_micros(80)), "80µs");
-        assert_eq!(show_duration(Duration::from_micros(2_400)), "2.4ms");
-        assert_eq!(show_duration(Duration::from_secs(2)), "2s");
-        assert_eq!(show_duration(Duration::from_secs(604_800)), "7d");
-        assert_eq!(show_duration(Duration::from_secs(5_400)), "1h30m");
+    fn values_are_formatted_compactly() {
+        assert_eq!(format_bytes(999), "999 B");
+        assert_eq!(format_bytes(1536), "1.5 KiB");
+        assert_eq!(format_count(336_776), "336,776");
+        assert_eq!(pluralize(1_i32, "record"), "1 record");
+        assert_eq!(pluralize(1842_u64, "record"), "1,842 records");
+        assert_eq!(format_duration(Duration::from_micros(80)), "80µs");
+        assert_eq!(format_duration(Duration::from_micros(2_400)), "2.4ms");
+        assert_eq!(format_duration(Duration::from_secs(2)), "2s");
+        assert_eq!(format_duration(Duration::from_secs(604_800)), "7d");
+        assert_eq!(format_duration(Duration::from_secs(5_400)), "1h30m");
     }
 
     #[test]
     fn ages_are_shown_in_one_unit() {
-        let check = |seconds, text| assert_eq!(show_age(Duration::from_secs(seconds)), text);
+        let check = |seconds, text| assert_eq!(format_age(Duration::from_secs(seconds)), text);
         check(0, "0s");
         check(59, "59s");
         check(61, "1m");

@@ -2,7 +2,7 @@
 
 use headwater_client::{Admin, Error};
 
-use super::operation::{OperationArgs, Until, carry_out};
+use super::operation::{OperationArgs, WaitCondition, run_operation};
 use crate::failure::{Failure, Outcome};
 use crate::session::Session;
 
@@ -45,24 +45,41 @@ pub(crate) struct ReplaceArgs {
 
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     let (admin, _) = session.admin("change the brokers").await?;
-    let place = (session, &admin);
+    let connection = (session, &admin);
     match command {
         Command::Drain(Args { broker, operation }) => {
-            let (what, until) = (format!("drain broker {broker}"), Until::Drained(broker));
-            let drain = async |only_look| admin.drain_broker(broker, only_look).await;
-            carry_out(&what, &operation, place, until, drain).await
+            let (action, until) = (
+                format!("drain broker {broker}"),
+                WaitCondition::Drained(broker),
+            );
+            let drain = async |dry_run| admin.drain_broker(broker, dry_run).await;
+            run_operation(&action, &operation, connection, until, drain).await
         }
         Command::Undrain(Args { broker, operation }) => {
-            let what = format!("undrain broker {broker}");
-            let undrain = async |only_look| admin.undrain_broker(broker, only_look).await;
-            carry_out(&what, &operation, place, Until::Moved, undrain).await
+            let action = format!("undrain broker {broker}");
+            let undrain = async |dry_run| admin.undrain_broker(broker, dry_run).await;
+            run_operation(
+                &action,
+                &operation,
+                connection,
+                WaitCondition::Moved,
+                undrain,
+            )
+            .await
         }
         Command::Decommission(Args { broker, operation }) => {
-            let what = format!("decommission broker {broker} permanently");
-            let leave = async |only_look| admin.decommission_broker(broker, only_look).await;
-            carry_out(&what, &operation, place, Until::Gone(broker), leave).await
+            let action = format!("decommission broker {broker} permanently");
+            let decommission = async |dry_run| admin.decommission_broker(broker, dry_run).await;
+            run_operation(
+                &action,
+                &operation,
+                connection,
+                WaitCondition::Removed(broker),
+                decommission,
+            )
+            .await
         }
-        Command::Replace(args) => replace(args, place).await,
+        Command::Replace(args) => replace(args, connection).await,
     }
 }
 
@@ -73,30 +90,37 @@ async fn replace(args: ReplaceArgs, (session, admin): (&Session, &Admin)) -> Out
         accept_loss,
         operation,
     } = args;
-    let what = format!("replace broker {broker}");
-    let failed = |error: Error| Failure::from_client(&what, &error);
-    let replace = async |only_look| {
-        let replaced = admin.replace_broker(broker, by, accept_loss, only_look);
+    let action = format!("replace broker {broker}");
+    let failed = |error: Error| Failure::from_client(&action, &error);
+    let replace = async |dry_run| {
+        let replaced = admin.replace_broker(broker, by, accept_loss, dry_run);
         replaced.await
     };
     let successor = replace(true).await.map_err(failed)?.replacement_id;
     if successor == 0 {
         let next = "start a broker with an empty data directory, under the old one's name or another; then run this again";
         if !operation.dry_run {
-            let question = format!(
+            let prompt = format!(
                 "broker {broker} has no replacement yet; release its node name permanently?"
             );
-            session.talk.confirm(&question, operation.yes)?;
+            session.ui.confirm(&prompt, operation.yes)?;
             replace(false).await.map_err(failed)?;
             session
-                .talk
+                .ui
                 .note(format!("broker {broker} has released its node name"));
         }
-        session.talk.note(format!("next: {next}"));
+        session.ui.note(format!("next: {next}"));
         return Ok(());
     }
-    let what = format!("replace broker {broker} by broker {successor} permanently");
-    let replace = async |only_look| Ok(replace(only_look).await?.plan.unwrap_or_default());
-    let place = (session, admin);
-    carry_out(&what, &operation, place, Until::Gone(broker), replace).await
+    let action = format!("replace broker {broker} by broker {successor} permanently");
+    let replace = async |dry_run| Ok(replace(dry_run).await?.plan.unwrap_or_default());
+    let connection = (session, admin);
+    run_operation(
+        &action,
+        &operation,
+        connection,
+        WaitCondition::Removed(broker),
+        replace,
+    )
+    .await
 }

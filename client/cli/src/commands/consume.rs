@@ -8,16 +8,16 @@ use headwater_client::ConsumerRecord;
 
 use super::group;
 use crate::failure::Outcome;
-use crate::output::reader_gone;
-use crate::position::{From, Until};
+use crate::output::stdout_closed;
+use crate::position::{EndPosition, StartPosition};
 use crate::records::read::{ReadPlan, Sink, read};
 use crate::records::render::{RecordFormat, Renderer};
 use crate::session::Session;
-use crate::stop::interrupted;
-use crate::units::{parse_count, show_bytes, show_duration, show_many};
+use crate::signal::interrupted;
+use crate::units::{format_bytes, format_duration, parse_count, pluralize};
 
 /// Output is buffered up to this size while more records are available.
-const OUTPUT_BYTES: usize = 256 << 10;
+const OUTPUT_BUFFER_BYTES: usize = 256 << 10;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -60,10 +60,10 @@ pub(crate) struct Args {
         default_value = "begin",
         allow_hyphen_values = true
     )]
-    from: From,
+    from: StartPosition,
     /// End position (exclusive): end, @TIME, or an offset
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
-    until: Option<Until>,
+    until: Option<EndPosition>,
     /// Only these partitions; may be repeated
     #[arg(short, long = "partition", value_name = "N")]
     partitions: Vec<u32>,
@@ -100,7 +100,7 @@ pub(crate) struct TailArgs {
         default_value = "-10",
         allow_hyphen_values = true
     )]
-    from: From,
+    from: StartPosition,
     /// Only these partitions; may be repeated
     #[arg(short, long = "partition", value_name = "N")]
     partitions: Vec<u32>,
@@ -114,12 +114,12 @@ pub(crate) struct TailArgs {
 
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let follow = args.follow || args.group.is_some();
-    let (outcome, shown) = consume(args, session).await?;
-    if outcome.is_ok() && shown.records == 0 && !follow && std::io::stdout().is_terminal() {
-        session.talk.note("no records found; -f waits for new ones");
+    let (outcome, printer) = consume(args, session).await?;
+    if outcome.is_ok() && printer.records == 0 && !follow && std::io::stdout().is_terminal() {
+        session.ui.note("no records found; -f waits for new ones");
     }
     if session.verbose > 0 {
-        session.talk.note(shown.summary());
+        session.ui.note(printer.summary());
     }
     outcome
 }
@@ -136,12 +136,12 @@ pub(crate) async fn tail(args: TailArgs, session: &Session) -> Outcome {
         output: args.output,
         null_marker: String::new(),
     };
-    let (outcome, shown) = consume(args, session).await?;
-    session.talk.note(session.talk.err.dim(shown.summary()));
+    let (outcome, printer) = consume(args, session).await?;
+    session.ui.note(session.ui.err.dim(printer.summary()));
     outcome
 }
 
-async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, Shown)> {
+async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, RecordPrinter)> {
     let (client, target) = session.connect("read records").await?;
     let plan = ReadPlan {
         topics: args
@@ -155,17 +155,17 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, Shown)> {
         follow: args.follow,
     };
     let several = plan.topics.len() > 1;
-    let renderer = Renderer::new(args.output, session.talk.out, several, args.null_marker);
-    let mut shown = Shown {
+    let renderer = Renderer::new(args.output, session.ui.out, several, args.null_marker);
+    let mut printer = RecordPrinter {
         renderer,
-        buffer: Vec::with_capacity(OUTPUT_BYTES + (64 << 10)),
-        left: args.max.unwrap_or(u64::MAX),
+        buffer: Vec::with_capacity(OUTPUT_BUFFER_BYTES + (64 << 10)),
+        remaining: args.max.unwrap_or(u64::MAX),
         records: 0,
         bytes: 0,
         started: Instant::now(),
     };
-    if shown.left == 0 {
-        return Ok((Ok(()), shown));
+    if printer.remaining == 0 {
+        return Ok((Ok(()), printer));
     }
     if let Some(group) = &args.group {
         let group = target.topic(group);
@@ -175,56 +175,56 @@ async fn consume(args: Args, session: &Session) -> Outcome<(Outcome, Shown)> {
             &group,
             &plan.topics,
             plan.from,
-            &mut shown,
+            &mut printer,
         );
-        return Ok((read.await, shown));
+        return Ok((read.await, printer));
     }
     let outcome = tokio::select! {
-        outcome = read(&client, &plan, &mut shown) => outcome,
-        gone = reader_gone() => Err(gone),
+        outcome = read(&client, &plan, &mut printer) => outcome,
+        failure = stdout_closed() => Err(failure),
         stopped = interrupted() => Err(stopped),
     };
     // Flush the records read before a failure or Ctrl-C.
-    let flushed = shown.pause();
-    Ok((outcome.and(flushed), shown))
+    let flushed = printer.flush();
+    Ok((outcome.and(flushed), printer))
 }
 
 /// Prints records to stdout.
-struct Shown {
+struct RecordPrinter {
     renderer: Renderer,
     buffer: Vec<u8>,
-    left: u64,
+    remaining: u64,
     records: u64,
     bytes: u64,
     started: Instant,
 }
 
-impl Shown {
+impl RecordPrinter {
     fn summary(&self) -> String {
-        let (records, bytes) = (show_many(self.records, "record"), show_bytes(self.bytes));
+        let (records, bytes) = (pluralize(self.records, "record"), format_bytes(self.bytes));
         format!(
             "{records}, {bytes}, {}",
-            show_duration(self.started.elapsed())
+            format_duration(self.started.elapsed())
         )
     }
 }
 
-impl Sink for Shown {
+impl Sink for RecordPrinter {
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>> {
         self.renderer.render(&mut self.buffer, record);
         self.records += 1;
-        self.left -= 1;
-        if self.buffer.len() >= OUTPUT_BYTES {
-            self.pause()?;
+        self.remaining -= 1;
+        if self.buffer.len() >= OUTPUT_BUFFER_BYTES {
+            self.flush()?;
         }
-        Ok(if self.left == 0 {
+        Ok(if self.remaining == 0 {
             ControlFlow::Break(())
         } else {
             ControlFlow::Continue(())
         })
     }
 
-    fn pause(&mut self) -> Outcome {
+    fn flush(&mut self) -> Outcome {
         if self.buffer.is_empty() {
             return Ok(());
         }

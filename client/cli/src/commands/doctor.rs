@@ -7,16 +7,16 @@ use headwater_client::types::{Finding, Severity, TopicConfig};
 use headwater_client::{Client, Error, Position, ProducerConfig, ProducerRecord};
 use serde::Serialize;
 
-use crate::commands::operation::show_brokers;
+use crate::commands::operation::format_brokers;
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, Format, OutputArgs, print};
-use crate::place::Place;
+use crate::location::Location;
+use crate::output::{Format, OutputArgs, Printable, print};
 use crate::session::Session;
-use crate::talk::Paint;
-use crate::units::{parse_duration, show_duration};
+use crate::ui::Paint;
+use crate::units::{format_duration, parse_duration};
 
 /// Interval between attempts with `--wait`.
-const PAUSE: Duration = Duration::from_secs(1);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Diagnose the connection to a cluster, step by step
 #[derive(Debug, clap::Args)]
@@ -58,16 +58,16 @@ impl Report {
     fn step<T>(
         &mut self,
         step: &'static str,
-        since: Instant,
+        started: Instant,
         outcome: Outcome<(T, String)>,
     ) -> Option<T> {
-        let took_us = u64::try_from(since.elapsed().as_micros()).unwrap_or(u64::MAX);
+        let took_us = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX);
         let (value, ok, detail, remedy) = match outcome {
             Ok((value, detail)) => (Some(value), true, detail, None),
             Err(failure) => (
                 None,
                 false,
-                failure.why.unwrap_or(failure.what),
+                failure.why.unwrap_or(failure.summary),
                 failure.fix,
             ),
         };
@@ -83,19 +83,19 @@ impl Report {
 }
 
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
-    let paint = matches!(args.output.output, Format::Table).then_some(session.talk.out);
-    let since = Instant::now();
+    let paint = matches!(args.output.output, Format::Table).then_some(session.ui.out);
+    let started = Instant::now();
     let report = loop {
         let mut report = Report {
             paint,
             ..Report::default()
         };
-        let done = look(&args, session, &mut report).await;
+        let done = run_checks(&args, session, &mut report).await;
         report.healthy = done.is_some() && report.checks.iter().all(|check| check.ok);
-        if report.healthy || since.elapsed() >= args.wait.unwrap_or_default() {
+        if report.healthy || started.elapsed() >= args.wait.unwrap_or_default() {
             break report;
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(RETRY_INTERVAL).await;
     };
     print(args.output.output, &report)?;
     match report.checks.iter().find(|check| !check.ok) {
@@ -104,67 +104,74 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     }
 }
 
-async fn look(args: &Args, session: &Session, report: &mut Report) -> Option<()> {
-    let since = Instant::now();
+async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Option<()> {
+    let started = Instant::now();
     let target = session.target().map(|target| {
         let version = env!("CARGO_PKG_VERSION");
-        let detail = format!("version {version}, {} from {}", target.place, target.origin);
+        let detail = format!(
+            "version {version}, {} from {}",
+            target.location, target.origin
+        );
         (target, detail)
     });
-    let target = report.step("client", since, target)?;
+    let target = report.step("client", started, target)?;
 
-    let since = Instant::now();
-    let endpoint = session.endpoint(&target.place).await;
-    let endpoint = match target.place {
-        Place::Endpoint(_) => endpoint.ok()?,
-        Place::Kubernetes(_) => {
+    let started = Instant::now();
+    let endpoint = session.endpoint(&target.location).await;
+    let endpoint = match target.location {
+        Location::Endpoint(_) => endpoint.ok()?,
+        Location::Kubernetes(_) => {
             let opened = endpoint.map(|endpoint| {
                 let detail = format!("{endpoint} leads to a broker's pod");
                 (endpoint, detail)
             });
-            report.step("tunnel", since, opened)?
+            report.step("tunnel", started, opened)?
         }
     };
 
-    let since = Instant::now();
+    let started = Instant::now();
     let resolved = resolve(session, &endpoint).await;
-    let addresses = report.step("dns", since, resolved)?;
+    let addresses = report.step("dns", started, resolved)?;
 
-    let since = Instant::now();
-    report.step("tcp", since, dial(&addresses, session.timeout).await)?;
+    let started = Instant::now();
+    report.step("tcp", started, dial(&addresses, session.timeout).await)?;
 
-    let since = Instant::now();
+    let started = Instant::now();
     let cluster = cluster(session, &endpoint).await;
-    let client = report.step("metadata", since, cluster)?;
+    let client = report.step("metadata", started, cluster)?;
 
-    let since = Instant::now();
-    report.step("health", since, health(&client).await);
+    let started = Instant::now();
+    report.step("health", started, health(&client).await);
 
     if args.read_only {
         return Some(());
     }
     let topic = format!("doctor-{}", jiff::Timestamp::now().as_microsecond());
     let name = target.topic(&topic);
-    let since = Instant::now();
+    let started = Instant::now();
     let created = client
         .admin()
         .create_topic(&name, 1, TopicConfig::default(), false)
         .await;
     let created = created.map(|topic| (topic.topic_id, format!("topic {} created", topic.name)));
     let created = created.map_err(|error| Failure::from_client("create a topic", &error));
-    let topic_id = report.step("create", since, created)?;
+    let topic_id = report.step("create", started, created)?;
 
-    let since = Instant::now();
-    let produced = report.step("produce", since, produce(&client, &name).await);
+    let started = Instant::now();
+    let produced = report.step("produce", started, produce(&client, &name).await);
     if produced.is_some() {
-        let since = Instant::now();
-        report.step("fetch", since, fetch(&client, &name, session.timeout).await);
+        let started = Instant::now();
+        report.step(
+            "fetch",
+            started,
+            fetch(&client, &name, session.timeout).await,
+        );
     }
-    let since = Instant::now();
+    let started = Instant::now();
     let deleted = client.admin().delete_topic(&name, Some(&topic_id)).await;
     let deleted = deleted.map(|()| ((), "topic deleted".to_owned()));
     let deleted = deleted.map_err(|error| Failure::from_client("delete the topic", &error));
-    report.step("clean up", since, deleted)
+    report.step("clean up", started, deleted)
 }
 
 async fn resolve(session: &Session, endpoint: &str) -> Outcome<(Vec<SocketAddr>, String)> {
@@ -174,12 +181,12 @@ async fn resolve(session: &Session, endpoint: &str) -> Outcome<(Vec<SocketAddr>,
         true => "is there a Cluster of that name? kubectl get clusters.headwater.dev -A",
         false => "check the name and the port: --endpoint HOST:PORT, such as localhost:7650",
     };
-    let found = tokio::net::lookup_host(&host).await.map_err(|error| {
+    let resolved = tokio::net::lookup_host(&host).await.map_err(|error| {
         Failure::new("no address")
             .why(format!("{host}: {error}"))
             .fix(fix)
     })?;
-    let addresses: Vec<SocketAddr> = found.collect();
+    let addresses: Vec<SocketAddr> = resolved.collect();
     if addresses.is_empty() {
         return Err(Failure::new("no address")
             .why(format!("{host} has no address"))
@@ -194,16 +201,16 @@ async fn resolve(session: &Session, endpoint: &str) -> Outcome<(Vec<SocketAddr>,
 }
 
 async fn dial(addresses: &[SocketAddr], timeout: Duration) -> Outcome<((), String)> {
-    let mut faults = Vec::new();
+    let mut errors = Vec::new();
     for address in addresses {
         let dialled = tokio::time::timeout(timeout, tokio::net::TcpStream::connect(address)).await;
         match dialled {
             Ok(Ok(_)) => return Ok(((), format!("{address} accepts connections"))),
-            Ok(Err(error)) => faults.push(format!("{address}: {error}")),
-            Err(_) => faults.push(format!("{address}: no response within {timeout:?}")),
+            Ok(Err(error)) => errors.push(format!("{address}: {error}")),
+            Err(_) => errors.push(format!("{address}: no response within {timeout:?}")),
         }
     }
-    Err(Failure::new("no connection").why(faults.join("\n")).fix(
+    Err(Failure::new("no connection").why(errors.join("\n")).fix(
         "is a broker running there? `headwater quickstart` starts one; else look for a firewall, \
          or a missing `kubectl port-forward`",
     ))
@@ -227,12 +234,12 @@ async fn health(client: &Client) -> Outcome<((), String)> {
     let failed = |error: Error| Failure::from_client("ask for findings", &error);
     let (admin, _) = client.admin().reporter().await.map_err(failed)?;
     let health = admin.health().await.map_err(failed)?;
-    let about = |finding: &Finding| match finding.brokers.is_empty() {
+    let subject = |finding: &Finding| match finding.brokers.is_empty() {
         true => finding.subject.clone(),
         false => format!(
             "{} on broker {}",
             finding.subject,
-            show_brokers(&finding.brokers)
+            format_brokers(&finding.brokers)
         ),
     };
     match health
@@ -241,17 +248,20 @@ async fn health(client: &Client) -> Outcome<((), String)> {
         .find(|finding| finding.severity() == Severity::Critical)
     {
         Some(finding) => Err(Failure::new("not healthy")
-            .why(format!("{}: {}", about(finding), finding.message))
+            .why(format!("{}: {}", subject(finding), finding.message))
             .fix(finding.remedy.clone())),
         None if health.findings.is_empty() => Ok(((), "no findings".to_owned())),
         None => {
             let count = health.findings.len();
-            let silent = health.unanswered.iter();
-            let silent = silent.map(|it| format!("; broker {} did not answer", it.broker_id));
-            let silent: String = silent.collect();
+            let unresponsive = health.unanswered.iter();
+            let unresponsive =
+                unresponsive.map(|it| format!("; broker {} did not answer", it.broker_id));
+            let unresponsive: String = unresponsive.collect();
             Ok((
                 (),
-                format!("{count} findings, none critical{silent}; see `headwater cluster health`"),
+                format!(
+                    "{count} findings, none critical{unresponsive}; see `headwater cluster health`"
+                ),
             ))
         }
     }
@@ -285,8 +295,9 @@ async fn fetch(client: &Client, topic: &str, timeout: Duration) -> Outcome<((), 
         .until_latest(true);
     let mut consumer = consumer.build().await.map_err(failed)?;
     let batch = tokio::time::timeout(timeout, consumer.next_batch()).await;
-    let late = Failure::new("nothing came back").why(format!("nothing came within {timeout:?}"));
-    let batch = batch.map_err(|_| late)?.map_err(failed)?;
+    let timed_out =
+        Failure::new("nothing came back").why(format!("nothing came within {timeout:?}"));
+    let batch = batch.map_err(|_| timed_out)?.map_err(failed)?;
     let values = batch
         .iter()
         .flat_map(|batch| &batch.records)
@@ -299,10 +310,10 @@ async fn fetch(client: &Client, topic: &str, timeout: Duration) -> Outcome<((), 
     }
 }
 
-impl Answer for Report {
+impl Printable for Report {
     fn table(&self) -> String {
         let line = |check: &Check| {
-            let took = show_duration(Duration::from_micros(check.took_us));
+            let took = format_duration(Duration::from_micros(check.took_us));
             let step = format!("{:10}", check.step);
             let (mark, step, took) = match (self.paint, check.ok) {
                 (Some(paint), true) => (paint.green("✓"), paint.bold(step), paint.dim(took)),

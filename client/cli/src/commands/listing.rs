@@ -21,7 +21,7 @@ impl ListArgs {
         let namespace = target.namespace.filter(|_| !self.all_namespaces)?;
         if session.namespace_flag().is_none() {
             let note = format!("showing only namespace {namespace}; -A lists all");
-            session.talk.note(note);
+            session.ui.note(note);
         }
         Some(namespace)
     }

@@ -102,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_port_alone_is_on_the_loopback_address() {
+    fn bare_port_means_loopback() {
         for text in ["24000", "localhost:24000", "127.0.0.1:24000"] {
             assert_eq!(parse_address(text), Ok(loopback(24000)));
         }

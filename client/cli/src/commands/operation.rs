@@ -10,12 +10,12 @@ use headwater_client::{Admin, Error};
 use serde::Serialize;
 
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, OutputArgs, columns, print};
+use crate::output::{OutputArgs, Printable, columns, print};
 use crate::session::Session;
-use crate::units::show_many;
+use crate::units::pluralize;
 
 /// Interval between progress polls.
-const LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Maximum moves shown in a table. Other output formats list all.
 const ROWS_MAX: usize = 40;
 
@@ -37,65 +37,65 @@ pub(crate) struct OperationArgs {
 
 /// The condition that `--wait` waits for.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Until {
+pub(crate) enum WaitCondition {
     /// The broker leads only partitions that no other broker can lead.
     Drained(i32),
     /// No reassignment is in progress.
     Moved,
     /// The broker has left the cluster.
-    Gone(i32),
+    Removed(i32),
 }
 
 /// Shows the plan, prompts for confirmation and starts the operation. The argument of `operate` is
 /// `dry_run`.
-pub(crate) async fn carry_out(
-    what: &str,
+pub(crate) async fn run_operation(
+    action: &str,
     args: &OperationArgs,
     (session, admin): (&Session, &Admin),
-    until: Until,
+    until: WaitCondition,
     operate: impl AsyncFn(bool) -> Result<Plan, Error>,
 ) -> Outcome {
-    let failed = |error: Error| Failure::from_client(what, &error);
+    let failed = |error: Error| Failure::from_client(action, &error);
     let plan = operate(true).await.map_err(failed)?;
     print(args.output.output, &PlanView::from(plan))?;
     if args.dry_run {
         return Ok(());
     }
-    session.talk.confirm(&format!("{what}?"), args.yes)?;
+    session.ui.confirm(&format!("{action}?"), args.yes)?;
     operate(false).await.map_err(failed)?;
     if !args.wait {
         let text = "the operation continues in the background; `headwater cluster partitions --moving` shows its progress";
-        session.talk.note(text);
+        session.ui.note(text);
         return Ok(());
     }
     wait(session, admin, until).await.map_err(failed)
 }
 
-async fn wait(session: &Session, admin: &Admin, until: Until) -> Result<(), Error> {
-    let mut told = String::new();
-    while let Some(mut left) = until.left(admin).await? {
+async fn wait(session: &Session, admin: &Admin, until: WaitCondition) -> Result<(), Error> {
+    let mut last_progress = String::new();
+    while let Some(mut progress) = until.remaining(admin).await? {
         for broker in admin.brokers().await? {
             // A broker that is being replaced is expected to be down.
             if broker.state() == BrokerState::Fenced && broker.duty() != BrokerDuty::Leaving {
-                left.push_str(&format!(
+                progress.push_str(&format!(
                     "; broker {id} is down, and moves that need it wait: restart it, or run `headwater broker replace {id}`",
                     id = broker.broker_id
                 ));
             }
         }
-        if left != told {
-            session.talk.note(&left);
-            told = left;
+        if progress != last_progress {
+            session.ui.note(&progress);
+            last_progress = progress;
         }
-        tokio::time::sleep(LOOK_INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
-    session.talk.note("done");
-    if let Until::Drained(id) = until
-        && let (_, stuck @ 1..) = led_by(admin, id).await?
+    session.ui.note("done");
+    if let WaitCondition::Drained(id) = until
+        && let (_, stuck @ 1..) = count_led_partitions(admin, id).await?
     {
-        session.talk.note(format!(
+        session.ui.note(format!(
             "broker {id} leads {} that no other broker can lead now: without it they are not available",
-            show_many(stuck, "partition")
+            pluralize(stuck, "partition")
         ));
     }
     Ok(())
@@ -103,48 +103,48 @@ async fn wait(session: &Session, admin: &Admin, until: Until) -> Result<(), Erro
 
 /// Counts the partitions led by a broker: those that another broker could lead, and those that none
 /// could.
-async fn led_by(admin: &Admin, id: i32) -> Result<(usize, usize), Error> {
-    let able = |broker: &&Broker| {
+async fn count_led_partitions(admin: &Admin, id: i32) -> Result<(usize, usize), Error> {
+    let eligible = |broker: &&Broker| {
         broker.broker_id != id
             && broker.state() == BrokerState::Live
             && broker.duty() == BrokerDuty::Full
     };
     let brokers = admin.brokers().await?;
-    let able: Vec<i32> = brokers
+    let eligible: Vec<i32> = brokers
         .iter()
-        .filter(able)
+        .filter(eligible)
         .map(|broker| broker.broker_id)
         .collect();
     let metadata = admin.metadata(&[]).await?;
     let partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
     let led = partitions.filter(|partition| partition.leader == id);
-    let can_go = |partition: &&PartitionMetadata| {
+    let is_movable = |partition: &&PartitionMetadata| {
         let mut in_sync = partition.in_sync_replicas.iter();
-        in_sync.any(|replica| able.contains(replica))
+        in_sync.any(|replica| eligible.contains(replica))
     };
-    let (movable, stuck): (Vec<_>, Vec<_>) = led.partition(can_go);
+    let (movable, stuck): (Vec<_>, Vec<_>) = led.partition(is_movable);
     Ok((movable.len(), stuck.len()))
 }
 
-impl Until {
+impl WaitCondition {
     /// Describes the remaining work. Returns `None` when the condition holds.
-    async fn left(self, admin: &Admin) -> Result<Option<String>, Error> {
+    async fn remaining(self, admin: &Admin) -> Result<Option<String>, Error> {
         match self {
-            Until::Drained(id) => {
-                let (led, _) = led_by(admin, id).await?;
-                let text = || format!("broker {id} still leads {}", show_many(led, "partition"));
+            WaitCondition::Drained(id) => {
+                let (led, _) = count_led_partitions(admin, id).await?;
+                let text = || format!("broker {id} still leads {}", pluralize(led, "partition"));
                 Ok((led > 0).then(text))
             }
-            Until::Moved => {
+            WaitCondition::Moved => {
                 let moving = admin.cluster().await?.partitions_moving;
-                let text = || format!("{} to move", show_many(moving, "partition"));
+                let text = || format!("{} to move", pluralize(moving, "partition"));
                 Ok((moving > 0).then(text))
             }
-            Until::Gone(id) => {
+            WaitCondition::Removed(id) => {
                 let brokers = admin.brokers().await?;
                 let broker = brokers.iter().find(|broker| broker.broker_id == id);
                 let text =
-                    |replicas| format!("broker {id} holds {}", show_many(replicas, "replica"));
+                    |replicas| format!("broker {id} holds {}", pluralize(replicas, "replica"));
                 Ok(broker.map(|broker| text(broker.replicas)))
             }
         }
@@ -155,7 +155,7 @@ impl Until {
 #[derive(Serialize)]
 pub(crate) struct PlanView {
     moves: Vec<MoveView>,
-    brokers: Vec<ShareView>,
+    brokers: Vec<BrokerChangeView>,
 }
 
 #[derive(Serialize)]
@@ -170,7 +170,7 @@ struct MoveView {
 
 /// The effect of a plan on one broker.
 #[derive(Default, Serialize)]
-struct ShareView {
+struct BrokerChangeView {
     broker_id: i32,
     replicas_added: usize,
     replicas_removed: usize,
@@ -180,82 +180,89 @@ struct ShareView {
 
 impl From<Plan> for PlanView {
     fn from(plan: Plan) -> PlanView {
-        let view = |one: PartitionMove| MoveView {
-            topic: one.topic,
-            partition: one.partition,
-            replicas_before: one.replicas_before,
-            replicas_after: one.replicas_after,
-            leader_before: one.leader_before,
-            leader_after: one.leader_after,
+        let view = |partition_move: PartitionMove| MoveView {
+            topic: partition_move.topic,
+            partition: partition_move.partition,
+            replicas_before: partition_move.replicas_before,
+            replicas_after: partition_move.replicas_after,
+            leader_before: partition_move.leader_before,
+            leader_after: partition_move.leader_after,
         };
         let moves: Vec<MoveView> = plan.moves.into_iter().map(view).collect();
-        let brokers = shares(&moves);
+        let brokers = changes(&moves);
         PlanView { moves, brokers }
     }
 }
 
-fn shares(moves: &[MoveView]) -> Vec<ShareView> {
-    let mut shares: BTreeMap<i32, ShareView> = BTreeMap::new();
-    let mut note = |id: i32, change: fn(&mut ShareView) -> &mut usize| {
-        let share = shares.entry(id).or_default();
-        share.broker_id = id;
-        *change(share) += 1;
+fn changes(moves: &[MoveView]) -> Vec<BrokerChangeView> {
+    let mut changes: BTreeMap<i32, BrokerChangeView> = BTreeMap::new();
+    let mut count = |id: i32, change: fn(&mut BrokerChangeView) -> &mut usize| {
+        let entry = changes.entry(id).or_default();
+        entry.broker_id = id;
+        *change(entry) += 1;
     };
-    for one in moves {
-        let (before, after) = (&one.replicas_before, &one.replicas_after);
+    for partition_move in moves {
+        let (before, after) = (
+            &partition_move.replicas_before,
+            &partition_move.replicas_after,
+        );
         for id in after.iter().filter(|id| !before.contains(id)) {
-            note(*id, |share| &mut share.replicas_added);
+            count(*id, |entry| &mut entry.replicas_added);
         }
         for id in before.iter().filter(|id| !after.contains(id)) {
-            note(*id, |share| &mut share.replicas_removed);
+            count(*id, |entry| &mut entry.replicas_removed);
         }
-        if one.leader_before != one.leader_after {
-            note(one.leader_after, |share| &mut share.leaders_added);
-            note(one.leader_before, |share| &mut share.leaders_removed);
+        if partition_move.leader_before != partition_move.leader_after {
+            count(partition_move.leader_after, |entry| {
+                &mut entry.leaders_added
+            });
+            count(partition_move.leader_before, |entry| {
+                &mut entry.leaders_removed
+            });
         }
     }
     // -1 stands for "no leader".
-    shares.remove(&-1);
-    shares.into_values().collect()
+    changes.remove(&-1);
+    changes.into_values().collect()
 }
 
 /// Formats broker ids as a comma-separated list.
-pub(crate) fn show_brokers(ids: &[i32]) -> String {
+pub(crate) fn format_brokers(ids: &[i32]) -> String {
     let ids: Vec<String> = ids.iter().map(i32::to_string).collect();
     ids.join(",")
 }
 
 /// Formats a leader id, or a dash if there is no leader.
-pub(crate) fn show_leader(leader: i32) -> String {
+pub(crate) fn format_leader(leader: i32) -> String {
     match leader {
         -1 => "-".to_owned(),
         leader => leader.to_string(),
     }
 }
 
-fn change(before: String, after: String) -> String {
+fn format_change(before: String, after: String) -> String {
     match before == after {
         true => after,
         false => format!("{before} → {after}"),
     }
 }
 
-impl Answer for PlanView {
+impl Printable for PlanView {
     fn table(&self) -> String {
         if self.moves.is_empty() {
             return "nothing else has to move".to_owned();
         }
-        let row = |one: &MoveView| {
+        let row = |partition_move: &MoveView| {
             vec![
-                one.topic.clone(),
-                one.partition.to_string(),
-                change(
-                    show_brokers(&one.replicas_before),
-                    show_brokers(&one.replicas_after),
+                partition_move.topic.clone(),
+                partition_move.partition.to_string(),
+                format_change(
+                    format_brokers(&partition_move.replicas_before),
+                    format_brokers(&partition_move.replicas_after),
                 ),
-                change(
-                    show_leader(one.leader_before),
-                    show_leader(one.leader_after),
+                format_change(
+                    format_leader(partition_move.leader_before),
+                    format_leader(partition_move.leader_after),
                 ),
             ]
         };
@@ -265,11 +272,11 @@ impl Answer for PlanView {
             let more = self.moves.len() - ROWS_MAX;
             text.push_str(&format!("\nand {more} more; -o json shows all"));
         }
-        let row = |share: &ShareView| {
+        let row = |broker: &BrokerChangeView| {
             vec![
-                share.broker_id.to_string(),
-                format!("+{} -{}", share.replicas_added, share.replicas_removed),
-                format!("+{} -{}", share.leaders_added, share.leaders_removed),
+                broker.broker_id.to_string(),
+                format!("+{} -{}", broker.replicas_added, broker.replicas_removed),
+                format!("+{} -{}", broker.leaders_added, broker.leaders_removed),
             ]
         };
         let header = ["broker", "replicas", "leads"];
@@ -278,7 +285,9 @@ impl Answer for PlanView {
     }
 
     fn names(&self) -> Vec<String> {
-        let name = |one: &MoveView| format!("{}/{}", one.topic, one.partition);
+        let name = |partition_move: &MoveView| {
+            format!("{}/{}", partition_move.topic, partition_move.partition)
+        };
         self.moves.iter().map(name).collect()
     }
 }
@@ -288,8 +297,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_plan_shows_what_moves_and_what_each_broker_gets() {
-        let one = |partition, replicas_after: &[i32], leader_after| PartitionMove {
+    fn plan_shows_moves_and_changes_per_broker() {
+        let partition_move = |partition, replicas_after: &[i32], leader_after| PartitionMove {
             topic: "default/orders".to_owned(),
             partition,
             replicas_before: vec![1, 2, 3],
@@ -297,7 +306,10 @@ mod tests {
             leader_before: 1,
             leader_after,
         };
-        let moves = vec![one(0, &[4, 2, 3], 4), one(1, &[1, 2, 3], 2)];
+        let moves = vec![
+            partition_move(0, &[4, 2, 3], 4),
+            partition_move(1, &[1, 2, 3], 2),
+        ];
         assert_eq!(
             PlanView::from(Plan { moves }).table(),
             "TOPIC            PARTITION   REPLICAS        LEADER\n\

@@ -6,12 +6,12 @@ use std::time::Duration;
 use headwater_client::types::GetQuorumResponse;
 use serde::Serialize;
 
-use super::operation::{show_brokers, show_leader};
-use crate::coverage::show_known;
+use super::operation::{format_brokers, format_leader};
+use crate::coverage::format_known;
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, OutputArgs, columns, facts};
+use crate::output::{OutputArgs, Printable, columns, key_values};
 use crate::session::Session;
-use crate::units::{show_count, show_duration};
+use crate::units::{format_count, format_duration};
 
 /// Show the metadata quorum
 #[derive(Debug, clap::Subcommand)]
@@ -32,16 +32,16 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
 }
 
 async fn status(args: OutputArgs, session: &Session) -> Outcome {
-    let doing = "ask the quorum";
-    let (admin, _, mut coverage) = session.reporter(doing).await?;
+    let action = "ask the quorum";
+    let (admin, _, mut coverage) = session.reporter(action).await?;
     let quorum = admin.quorum().await;
-    let quorum = quorum.map_err(|error| Failure::from_client(doing, &error))?;
+    let quorum = quorum.map_err(|error| Failure::from_client(action, &error))?;
     // A broker that cannot reach the leader may still get a current view from a peer.
     if let Some(in_quorum) = quorum.in_quorum {
         coverage.stale = !in_quorum;
     }
     let view = QuorumView::new(&quorum, coverage.answered_by);
-    let coverage = coverage.without(quorum.unanswered);
+    let coverage = coverage.with_unanswered(quorum.unanswered);
     coverage.print(session, args.output, &view)
 }
 
@@ -85,30 +85,30 @@ impl QuorumView {
     }
 }
 
-impl Answer for QuorumView {
+impl Printable for QuorumView {
     fn table(&self) -> String {
         let needed = self.voters.len() / 2 + 1;
         let mut lines = vec![
-            ("leader", show_leader(self.leader)),
+            ("leader", format_leader(self.leader)),
             ("term", self.term.to_string()),
-            ("voters", show_brokers(&self.voters)),
+            ("voters", format_brokers(&self.voters)),
             ("needed", format!("{needed} of {}", self.voters.len())),
         ];
         if !self.former_voters.is_empty() {
-            lines.push(("until now", show_brokers(&self.former_voters)));
+            lines.push(("until now", format_brokers(&self.former_voters)));
         }
         lines.push(("view of", format!("broker {}", self.view_of)));
         let row = |voter: &VoterView| {
-            let ago = |ms| show_duration(Duration::from_millis(ms));
+            let ago = |ms| format_duration(Duration::from_millis(ms));
             vec![
                 voter.broker_id.to_string(),
-                show_known(voter.last_contact_ms, ago),
-                show_known(voter.lag_entries, show_count),
+                format_known(voter.last_contact_ms, ago),
+                format_known(voter.lag_entries, format_count),
             ]
         };
         let header = ["voter", "last contact", "lag"];
         let voters = columns(&header, &[0, 1, 2], self.progress.iter().map(row));
-        format!("{}\n\n{voters}", facts(&lines))
+        format!("{}\n\n{voters}", key_values(&lines))
     }
 
     fn names(&self) -> Vec<String> {

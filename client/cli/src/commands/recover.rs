@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, OutputArgs, columns, facts, print};
+use crate::output::{OutputArgs, Printable, columns, key_values, print};
 use crate::session::Session;
 
 #[derive(Debug, clap::Args)]
@@ -45,14 +45,13 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     print(args.output.output, &view)?;
     if !view.0.is_needed {
         let note = "nothing to recover: this broker is the only voter; start it";
-        session.talk.note(note);
+        session.ui.note(note);
     } else if !args.confirm.dry_run {
-        let question =
-            "give up all other brokers permanently, with the records that only they hold?";
-        session.talk.confirm(question, args.confirm.yes)?;
+        let prompt = "give up all other brokers permanently, with the records that only they hold?";
+        session.ui.confirm(prompt, args.confirm.yes)?;
         recovery.apply().map_err(failed)?;
         let backup = view.0.backup_dir.display();
-        session.talk.note(format!(
+        session.ui.note(format!(
             "recovered; the old metadata is in {backup}. Check this broker's topics.* settings, which become the \
              cluster's defaults, and start it"
         ));
@@ -63,7 +62,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
 #[derive(Serialize)]
 struct PlanView(Plan);
 
-impl Answer for PlanView {
+impl Printable for PlanView {
     fn table(&self) -> String {
         let plan = &self.0;
         let (term, index) = (plan.term, plan.index);
@@ -86,7 +85,7 @@ impl Answer for PlanView {
         };
         let header = ["topic", "partition", "local copy", "tier end"];
         let mut sections = vec![
-            facts(&[
+            key_values(&[
                 ("survivor", plan.broker_id.to_string()),
                 ("given up", self.names().join(", ")),
                 ("metadata", metadata),

@@ -4,7 +4,7 @@
 use std::ffi::OsString;
 
 use crate::failure::{Failure, Outcome};
-use crate::place::{Context, InKubernetes};
+use crate::place::{Context, KubernetesCluster};
 use crate::session::Session;
 
 /// Not part of this build
@@ -21,7 +21,11 @@ pub(crate) struct Args {
 pub(crate) struct Tunnel;
 
 impl Tunnel {
-    pub(crate) async fn address(&self, _to: &InKubernetes, _session: &Session) -> Outcome<String> {
+    pub(crate) async fn address(
+        &self,
+        _to: &KubernetesCluster,
+        _session: &Session,
+    ) -> Outcome<String> {
         Err(absent())
     }
 }

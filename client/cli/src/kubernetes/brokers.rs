@@ -7,7 +7,7 @@ use kube::ResourceExt as _;
 use kube::api::ListParams;
 use tokio::time::{Instant, sleep};
 
-use super::{Kubernetes, Refusal};
+use super::{ApiError, Kubernetes};
 use crate::failure::Failure;
 
 /// The broker's gRPC port.
@@ -20,7 +20,7 @@ pub(crate) const HTTP_PORT: u16 = 7680;
 /// Maximum wait for a ready pod. A broker restart takes less.
 pub(super) const POD_WAIT: Duration = Duration::from_secs(15);
 /// Interval between polls for a ready pod.
-pub(super) const POD_INTERVAL: Duration = Duration::from_millis(500);
+pub(super) const POD_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Label selector that matches all broker pods.
 pub(crate) const BROKER_LABELS: &str =
@@ -40,7 +40,7 @@ pub(crate) struct Brokers {
 
 /// A pod that is ready for connections.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Chosen {
+pub(crate) struct ReadyPod {
     pub(crate) name: String,
     /// Distinguishes a replacement pod, which may have the same name.
     pub(crate) uid: String,
@@ -53,7 +53,7 @@ impl Brokers {
     }
 
     /// Lists the Cluster's broker pods.
-    pub(crate) async fn pods(&self) -> Result<Vec<Pod>, Refusal> {
+    pub(crate) async fn pods(&self) -> Result<Vec<Pod>, ApiError> {
         let labels = format!("{BROKER_LABELS},{INSTANCE_LABEL}={}", self.cluster);
         let params = ListParams::default().labels(&labels);
         self.kubernetes
@@ -65,9 +65,9 @@ impl Brokers {
     ///
     /// # Errors
     /// Fails if no pod is ready.
-    pub(crate) async fn ready(&self, preferred: Option<&str>) -> Result<Vec<Chosen>, Refusal> {
+    pub(crate) async fn ready(&self, preferred: Option<&str>) -> Result<Vec<ReadyPod>, ApiError> {
         let pods = self.pods().await?;
-        let ready = pick(&pods, preferred);
+        let ready = ready_pods(&pods, preferred);
         match ready.is_empty() {
             true => Err(self.none_ready(&pods).into()),
             false => Ok(ready),
@@ -81,24 +81,24 @@ impl Brokers {
     /// Fails if no pod is ready in time, and immediately if the pods cannot be listed.
     pub(crate) async fn first_ready(
         &self,
-        patience: Duration,
-        waits: impl FnOnce(&Failure),
-    ) -> Result<Chosen, Refusal> {
-        let deadline = Instant::now() + patience.min(POD_WAIT);
-        let mut waits = Some(waits);
+        timeout: Duration,
+        on_wait: impl FnOnce(&Failure),
+    ) -> Result<ReadyPod, ApiError> {
+        let deadline = Instant::now() + timeout.min(POD_WAIT);
+        let mut on_wait = Some(on_wait);
         loop {
             let pods = self.pods().await?;
-            if let Some(pod) = pick(&pods, None).into_iter().next() {
+            if let Some(pod) = ready_pods(&pods, None).into_iter().next() {
                 return Ok(pod);
             }
             let failure = self.none_ready(&pods);
-            if Instant::now() + POD_INTERVAL > deadline {
+            if Instant::now() + POD_POLL_INTERVAL > deadline {
                 return Err(failure.into());
             }
-            if let Some(waits) = waits.take() {
-                waits(&failure);
+            if let Some(on_wait) = on_wait.take() {
+                on_wait(&failure);
             }
-            sleep(POD_INTERVAL).await;
+            sleep(POD_POLL_INTERVAL).await;
         }
     }
 
@@ -116,8 +116,8 @@ impl Brokers {
         } = self;
         let context = self.kubernetes.context();
         let context = context.map(|name| format!(" --kube-context {name}"));
-        let what = format!("no broker of Cluster {} is ready", self.full_name());
-        Failure::new(what).why(why).fix(format!(
+        let summary = format!("no broker of Cluster {} is ready", self.full_name());
+        Failure::new(summary).why(why).fix(format!(
             "`headwater k8s status {cluster} -n {namespace}{}` shows why",
             context.unwrap_or_default()
         ))
@@ -125,17 +125,17 @@ impl Brokers {
 }
 
 /// Returns the ready pods: the one with the UID `preferred` first, the others sorted by name.
-fn pick(pods: &[Pod], preferred: Option<&str>) -> Vec<Chosen> {
+fn ready_pods(pods: &[Pod], preferred: Option<&str>) -> Vec<ReadyPod> {
     let mut ready: Vec<_> = pods
         .iter()
         .filter(|pod| is_ready(pod))
-        .map(|pod| Chosen {
+        .map(|pod| ReadyPod {
             name: pod.name_any(),
             uid: pod.uid().unwrap_or_default(),
         })
         .collect();
     ready.sort_by(|a, b| {
-        let other = |chosen: &Chosen| Some(chosen.uid.as_str()) != preferred;
+        let other = |pod: &ReadyPod| Some(pod.uid.as_str()) != preferred;
         (other(a), &a.name).cmp(&(other(b), &b.name))
     });
     ready
@@ -204,22 +204,22 @@ pub(crate) mod tests {
         json!({"phase": "Running", "conditions": [{"type": "Ready", "status": ready}]})
     }
 
-    fn leaving(mut pod: Pod) -> Pod {
+    fn terminating(mut pod: Pod) -> Pod {
         let when = serde_json::from_value(json!("2026-01-01T00:00:00Z")).unwrap();
         pod.metadata.deletion_timestamp = Some(when);
         pod
     }
 
     #[test]
-    fn connections_go_to_ready_pods_and_stay_with_the_one_they_had() {
+    fn only_ready_pods_are_picked_and_the_current_one_first() {
         let pods = [
             pod("demo-2", "c", running(true)),
             pod("demo-1", "b", running(true)),
             pod("demo-0", "a", running(false)),
-            leaving(pod("demo-3", "d", running(true))),
+            terminating(pod("demo-3", "d", running(true))),
         ];
         let check = |preferred: Option<&str>, want: &[&str]| {
-            let got: Vec<_> = pick(&pods, preferred)
+            let got: Vec<_> = ready_pods(&pods, preferred)
                 .into_iter()
                 .map(|pod| pod.name)
                 .collect();
@@ -231,7 +231,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn the_state_of_a_pod_is_what_keeps_it() {
+    fn pod_state_names_what_blocks_readiness() {
         let check = |status: Value, want: &str| assert_eq!(state(&pod("p", "u", status)), want);
         check(running(true), "ready");
         check(running(false), "not ready");
@@ -251,6 +251,9 @@ pub(crate) mod tests {
             json!({"phase": "Running", "containerStatuses": [container]}),
             "CrashLoopBackOff",
         );
-        assert_eq!(state(&leaving(pod("p", "u", running(true)))), "terminating");
+        assert_eq!(
+            state(&terminating(pod("p", "u", running(true)))),
+            "terminating"
+        );
     }
 }

@@ -7,26 +7,26 @@ use headwater_settings::{expand_home, yaml};
 use kube::Config;
 use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 
-use super::failure::chain;
+use super::failure::error_chain;
 use super::{KubeArgs, proxy};
 use crate::failure::{Exit, Failure, Outcome};
 
 /// Returns the client configuration and the name of its context. Inside a pod without a kubeconfig,
 /// uses the pod's service account.
 pub(super) async fn read(args: &KubeArgs) -> Outcome<(Config, Option<String>)> {
-    let files = files(
+    let files = kubeconfig_paths(
         args.kubeconfig.as_deref(),
         std::env::var_os("KUBECONFIG"),
         std::env::var_os("HOME"),
     );
-    let asked = args.kubeconfig.is_some() || args.kube_context.is_some();
-    let Some(kubeconfig) = merged(&files, args.kubeconfig.is_some())? else {
+    let is_explicit = args.kubeconfig.is_some() || args.kube_context.is_some();
+    let Some(kubeconfig) = read_merged(&files, args.kubeconfig.is_some())? else {
         return match Config::incluster() {
-            Ok(config) if !asked => Ok((config, None)),
+            Ok(config) if !is_explicit => Ok((config, None)),
             _ => Err(no_kubeconfig(&files)),
         };
     };
-    let context = choose(&kubeconfig, args.kube_context.as_deref())?;
+    let context = select_context(&kubeconfig, args.kube_context.as_deref())?;
     let options = KubeConfigOptions {
         context: Some(context.clone()),
         ..KubeConfigOptions::default()
@@ -41,10 +41,10 @@ pub(super) async fn read(args: &KubeArgs) -> Outcome<(Config, Option<String>)> {
             _ => "correct the kubeconfig, or name another context with --kube-context NAME",
         };
         Failure::new(format!("cannot use kube context {context}"))
-            .why(chain(&error))
+            .why(error_chain(&error))
             .fix(fix)
     })?;
-    proxy::choose(&mut config, named, |name| std::env::var(name).ok())?;
+    proxy::configure(&mut config, named, |name| std::env::var(name).ok())?;
     Ok((config, Some(context)))
 }
 
@@ -59,7 +59,11 @@ fn named_proxy(kubeconfig: &Kubeconfig, context: &str) -> Option<String> {
 }
 
 /// Returns the given file, or else the files in `KUBECONFIG`, or else `~/.kube/config`.
-fn files(given: Option<&Path>, variable: Option<OsString>, home: Option<OsString>) -> Vec<PathBuf> {
+fn kubeconfig_paths(
+    given: Option<&Path>,
+    variable: Option<OsString>,
+    home: Option<OsString>,
+) -> Vec<PathBuf> {
     if let Some(file) = given {
         return vec![file.to_owned()];
     }
@@ -77,19 +81,19 @@ fn files(given: Option<&Path>, variable: Option<OsString>, home: Option<OsString
 
 /// Merges the files; the first one to set a value wins. As in kubectl, missing files are skipped,
 /// unless `required` is set.
-fn merged(files: &[PathBuf], demanded: bool) -> Outcome<Option<Kubeconfig>> {
+fn read_merged(files: &[PathBuf], required: bool) -> Outcome<Option<Kubeconfig>> {
     let mut merged: Option<Kubeconfig> = None;
     for file in files {
         let unreadable = || Failure::new(format!("cannot read the kubeconfig {}", file.display()));
         let file = &expand_home(file).map_err(|why| unreadable().why(why))?;
-        if !demanded && !file.exists() {
+        if !required && !file.exists() {
             continue;
         }
         let unusable = |error: kube::config::KubeconfigError| {
-            let missing = demanded && !file.exists();
+            let missing = required && !file.exists();
             unreadable()
                 .exit(if missing { Exit::NotFound } else { Exit::Error })
-                .why(yaml_artifact(file).unwrap_or_else(|| chain(&error)))
+                .why(yaml_artifact(file).unwrap_or_else(|| error_chain(&error)))
         };
         let next = Kubeconfig::read_from(file).map_err(unusable)?;
         merged = Some(match merged {
@@ -102,7 +106,7 @@ fn merged(files: &[PathBuf], demanded: bool) -> Outcome<Option<Kubeconfig>> {
 
 /// Names the tab, code fence or similar that makes a kubeconfig invalid.
 fn yaml_artifact(file: &Path) -> Option<String> {
-    let parser = |text: &str| Kubeconfig::from_yaml(text).map_err(|error| chain(&error));
+    let parser = |text: &str| Kubeconfig::from_yaml(text).map_err(|error| error_chain(&error));
     match yaml::parse(&yaml::read(file).ok()?, parser) {
         Err(error @ yaml::Error::Artifact { .. }) => Some(error.to_string()),
         _ => None,
@@ -110,7 +114,7 @@ fn yaml_artifact(file: &Path) -> Option<String> {
 }
 
 /// Returns the requested context, or else the current one.
-fn choose(kubeconfig: &Kubeconfig, asked: Option<&str>) -> Outcome<String> {
+fn select_context(kubeconfig: &Kubeconfig, requested: Option<&str>) -> Outcome<String> {
     let names = kubeconfig.contexts.iter().map(|known| known.name.as_str());
     let names: Vec<_> = names.collect();
     let known = match names.is_empty() {
@@ -119,7 +123,7 @@ fn choose(kubeconfig: &Kubeconfig, asked: Option<&str>) -> Outcome<String> {
     };
     let fix = "name one with --kube-context NAME, or another file with --kubeconfig FILE";
     let current = kubeconfig.current_context.as_deref();
-    let Some(name) = asked.or(current.filter(|name| !name.is_empty())) else {
+    let Some(name) = requested.or(current.filter(|name| !name.is_empty())) else {
         return Err(Failure::new("the kubeconfig has no current context")
             .exit(Exit::NotFound)
             .why(known)
@@ -156,9 +160,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_flag_wins_over_the_variable_and_that_over_the_home_directory() {
+    fn flag_overrides_variable_which_overrides_home_directory() {
         let check = |given: Option<&str>, variable: Option<&str>, want: &[&str]| {
-            let got = files(
+            let got = kubeconfig_paths(
                 given.map(Path::new),
                 variable.map(OsString::from),
                 Some("/users/me".into()),
@@ -169,31 +173,36 @@ mod tests {
         check(None, Some("v:w"), &["v", "w"]);
         check(None, Some(""), &["/users/me/.kube/config"]);
         check(None, None, &["/users/me/.kube/config"]);
-        assert!(files(None, None, None).is_empty());
+        assert!(kubeconfig_paths(None, None, None).is_empty());
     }
 
     #[test]
-    fn files_that_do_not_exist_say_nothing_unless_demanded() {
+    fn missing_files_are_skipped_unless_required() {
         let dir = tempfile::tempdir().unwrap();
-        let (there, missing) = (dir.path().join("there"), dir.path().join("missing"));
-        std::fs::write(&there, "current-context: home\ncontexts: []\n").unwrap();
-        let read = merged(&[missing.clone(), there], false).unwrap().unwrap();
+        let (existing, missing) = (dir.path().join("there"), dir.path().join("missing"));
+        std::fs::write(&existing, "current-context: home\ncontexts: []\n").unwrap();
+        let read = read_merged(&[missing.clone(), existing], false)
+            .unwrap()
+            .unwrap();
         assert_eq!(read.current_context.as_deref(), Some("home"));
         assert!(
-            merged(std::slice::from_ref(&missing), false)
+            read_merged(std::slice::from_ref(&missing), false)
                 .unwrap()
                 .is_none()
         );
-        assert_eq!(merged(&[missing], true).unwrap_err().exit, Exit::NotFound);
+        assert_eq!(
+            read_merged(&[missing], true).unwrap_err().exit,
+            Exit::NotFound
+        );
     }
 
     #[test]
     fn an_unknown_context_is_not_found_and_names_the_known_ones() {
         let text = "current-context: home\ncontexts:\n- name: home\n- name: work\n";
         let kubeconfig = Kubeconfig::from_yaml(text).unwrap();
-        assert_eq!(choose(&kubeconfig, None).unwrap(), "home");
-        assert_eq!(choose(&kubeconfig, Some("work")).unwrap(), "work");
-        let failure = choose(&kubeconfig, Some("moon")).unwrap_err();
+        assert_eq!(select_context(&kubeconfig, None).unwrap(), "home");
+        assert_eq!(select_context(&kubeconfig, Some("work")).unwrap(), "work");
+        let failure = select_context(&kubeconfig, Some("moon")).unwrap_err();
         assert_eq!(failure.exit, Exit::NotFound);
         assert_eq!(failure.why.as_deref(), Some("its contexts are home, work"));
     }

@@ -12,12 +12,12 @@ use tokio::io::{
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use super::{Kubernetes, Refusal};
+use super::{ApiError, Kubernetes};
 use crate::failure::{Failure, Outcome};
 
 /// Timeout for opening a tunnel, and for a broker's first bytes. A pod on a lost node never
 /// responds.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time allowed for in-flight bytes after one side has closed.
 const LINGER: Duration = Duration::from_secs(1);
 
@@ -42,12 +42,14 @@ impl PodConnection {
         namespace: &str,
         pod: &str,
         port: u16,
-    ) -> Result<PodConnection, Refusal> {
-        let doing = format!("open a tunnel to pod {pod}");
+    ) -> Result<PodConnection, ApiError> {
+        let action = format!("open a tunnel to pod {pod}");
         let (api, ports) = (kubernetes.api::<Pod>(Some(namespace)), [port]);
-        let opening = kubernetes.ask(&doing, api.portforward(pod, &ports));
-        let late = |_| Failure::new(format!("cannot {doing}")).why(no_answer());
-        let mut tunnel = timeout(ANSWER_TIMEOUT, opening).await.map_err(late)??;
+        let opening = kubernetes.call(&action, api.portforward(pod, &ports));
+        let timed_out = |_| Failure::new(format!("cannot {action}")).why(no_response());
+        let mut tunnel = timeout(RESPONSE_TIMEOUT, opening)
+            .await
+            .map_err(timed_out)??;
         let stream = tunnel.take_stream(port).expect("the tunnel has this port");
         let error = tunnel.take_error(port).expect("the tunnel has this port");
         Ok(PodConnection {
@@ -63,17 +65,17 @@ impl PodConnection {
         let why = tokio::select! {
             biased;
             Some(why) = &mut self.error => why.trim().to_owned(),
-            first = timeout(ANSWER_TIMEOUT, self.stream.fill_buf()) => match first {
+            first = timeout(RESPONSE_TIMEOUT, self.stream.fill_buf()) => match first {
                 Ok(Ok([_, ..])) => return Ok(()),
                 Ok(_) => "the connection was closed".to_owned(),
-                Err(_) => no_answer(),
+                Err(_) => no_response(),
             },
         };
         Err(Failure::new(format!("cannot reach the broker in pod {}", self.pod)).why(why))
     }
 
     /// Copies bytes both ways until one side ends.
-    pub(super) async fn carry(mut self, local: TcpStream) -> Result<(), String> {
+    pub(super) async fn relay(mut self, local: TcpStream) -> Result<(), String> {
         let (mut from_pod, mut to_pod) = split(&mut self.stream);
         let (mut from_local, mut to_local) = local.into_split();
         let up = async {
@@ -99,6 +101,6 @@ impl Drop for PodConnection {
     }
 }
 
-fn no_answer() -> String {
-    format!("no answer within {ANSWER_TIMEOUT:?}")
+fn no_response() -> String {
+    format!("no answer within {RESPONSE_TIMEOUT:?}")
 }

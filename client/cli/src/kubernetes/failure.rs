@@ -7,7 +7,7 @@ use crate::failure::{Exit, Failure};
 
 /// A failed request to the API server.
 #[derive(Debug)]
-pub(crate) struct Refusal {
+pub(crate) struct ApiError {
     pub(crate) failure: Failure,
     /// The object does not exist, or its kind is not installed.
     pub(crate) missing: bool,
@@ -17,15 +17,15 @@ pub(crate) struct Refusal {
     pub(crate) forbidden: bool,
 }
 
-impl Refusal {
+impl ApiError {
     /// Converts an error of the API server. `action` completes "cannot …", for example "list pods".
-    pub(super) fn new(doing: &str, error: &kube::Error, whom: &str) -> Refusal {
+    pub(super) fn new(action: &str, error: &kube::Error, server: &str) -> ApiError {
         let code = match error {
             kube::Error::Api(status) => status.code,
             _ => 0,
         };
-        Refusal {
-            failure: explain(doing, error, whom),
+        ApiError {
+            failure: explain(action, error, server),
             missing: code == 404,
             conflict: code == 409,
             forbidden: code == 401 || code == 403,
@@ -33,20 +33,20 @@ impl Refusal {
     }
 
     /// The error for a request that timed out.
-    pub(super) fn late(doing: &str, after: Duration, whom: &str) -> Refusal {
-        let failure = Failure::new(format!("cannot {doing}"))
+    pub(super) fn timeout(action: &str, after: Duration, server: &str) -> ApiError {
+        let failure = Failure::new(format!("cannot {action}"))
             .exit(Exit::Timeout)
-            .why(format!("{whom} did not answer within {after:?}"))
+            .why(format!("{server} did not answer within {after:?}"))
             .fix(
                 "wait longer with --timeout 2m, or choose another context with --kube-context NAME",
             );
-        Refusal::from(failure)
+        ApiError::from(failure)
     }
 }
 
-impl From<Failure> for Refusal {
-    fn from(failure: Failure) -> Refusal {
-        Refusal {
+impl From<Failure> for ApiError {
+    fn from(failure: Failure) -> ApiError {
+        ApiError {
             failure,
             missing: false,
             conflict: false,
@@ -55,21 +55,21 @@ impl From<Failure> for Refusal {
     }
 }
 
-impl From<Refusal> for Failure {
-    fn from(refusal: Refusal) -> Failure {
-        refusal.failure
+impl From<ApiError> for Failure {
+    fn from(api_error: ApiError) -> Failure {
+        api_error.failure
     }
 }
 
-fn explain(doing: &str, error: &kube::Error, whom: &str) -> Failure {
-    let failure = Failure::new(format!("cannot {doing}"));
+fn explain(action: &str, error: &kube::Error, server: &str) -> Failure {
+    let failure = Failure::new(format!("cannot {action}"));
     match error {
         kube::Error::Api(status) => {
-            let says = match status.message.trim() {
+            let detail = match status.message.trim() {
                 "" => format!("HTTP status {}", status.code),
                 message => message.to_owned(),
             };
-            let failure = failure.why(format!("{whom} says: {says}"));
+            let failure = failure.why(format!("{server} says: {detail}"));
             match status.code {
                 401 => failure
                     .fix("log in to Kubernetes again; `kubectl auth whoami` shows who you are"),
@@ -79,35 +79,35 @@ fn explain(doing: &str, error: &kube::Error, whom: &str) -> Failure {
             }
         }
         kube::Error::Auth(cause) => Failure::new("cannot log in to Kubernetes")
-            .why(chain(cause))
+            .why(error_chain(cause))
             .fix("log in to Kubernetes again, then retry"),
         kube::Error::SerdeError(_) => failure
-            .why(format!("cannot parse a response of {whom}: {error}"))
+            .why(format!("cannot parse a response of {server}: {error}"))
             .fix("use a `headwater` of the same version as the operator"),
         kube::Error::UpgradeConnection(cause) => {
-            failure.why(format!("{whom} opened no tunnel: {cause}"))
+            failure.why(format!("{server} opened no tunnel: {cause}"))
         }
-        kube::Error::Service(cause) => unreachable(cause.as_ref(), whom),
-        error => unreachable(error, whom),
+        kube::Error::Service(cause) => unreachable(cause.as_ref(), server),
+        error => unreachable(error, server),
     }
 }
 
-fn unreachable(cause: &dyn Error, whom: &str) -> Failure {
+fn unreachable(cause: &dyn Error, server: &str) -> Failure {
     Failure::new("cannot reach Kubernetes")
-        .why(format!("{whom}: {}", chain(cause)))
+        .why(format!("{server}: {}", error_chain(cause)))
         .fix("check the API server and your network, or choose another context with --kube-context NAME")
 }
 
 /// Formats a failure and its cause as one line.
 pub(crate) fn in_one_line(failure: &Failure) -> String {
     match &failure.why {
-        Some(why) => format!("{}: {}", failure.what, why.replace('\n', "; ")),
-        None => failure.what.clone(),
+        Some(why) => format!("{}: {}", failure.summary, why.replace('\n', "; ")),
+        None => failure.summary.clone(),
     }
 }
 
 /// Formats an error and its sources, omitting repeated messages.
-pub(super) fn chain(error: &dyn Error) -> String {
+pub(super) fn error_chain(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();
     while let Some(cause) = next {
@@ -128,16 +128,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_refusal_says_what_to_do() {
+    fn api_errors_have_exit_codes_and_remedies() {
         let check = |code: u16, exit: Exit, fix: &str| {
             let status = Status::failure("no", "Reason").with_code(code);
             let error = kube::Error::Api(Box::new(status));
-            let refusal = Refusal::new("list pods", &error, "https://k8s");
-            assert_eq!(refusal.failure.exit, exit);
-            assert_eq!(refusal.failure.what, "cannot list pods");
-            assert!(refusal.failure.to_string().contains(fix), "{code}");
+            let api_error = ApiError::new("list pods", &error, "https://k8s");
+            assert_eq!(api_error.failure.exit, exit);
+            assert_eq!(api_error.failure.summary, "cannot list pods");
+            assert!(api_error.failure.to_string().contains(fix), "{code}");
             assert_eq!(
-                (refusal.missing, refusal.conflict),
+                (api_error.missing, api_error.conflict),
                 (code == 404, code == 409)
             );
         };
@@ -149,9 +149,9 @@ mod tests {
 
     #[test]
     fn an_unreachable_server_is_named_with_every_cause_once() {
-        let refused = std::io::Error::other("connection refused");
-        let error = kube::Error::Service(Box::new(refused));
-        let text = Refusal::new("list pods", &error, "https://k8s")
+        let rejected = std::io::Error::other("connection refused");
+        let error = kube::Error::Service(Box::new(rejected));
+        let text = ApiError::new("list pods", &error, "https://k8s")
             .failure
             .to_string();
         assert!(text.starts_with("error: cannot reach Kubernetes"), "{text}");

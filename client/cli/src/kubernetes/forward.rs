@@ -11,8 +11,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep};
 
-use super::brokers::{Brokers, CLIENT_PORT, Chosen, POD_INTERVAL, POD_WAIT};
-use super::{PodConnection, Refusal, in_one_line};
+use super::brokers::{Brokers, CLIENT_PORT, POD_POLL_INTERVAL, POD_WAIT, ReadyPod};
+use super::{ApiError, PodConnection, in_one_line};
 use crate::failure::{Failure, Outcome};
 
 /// Maximum concurrent connections. Each takes a local socket, a socket at the API server, and up to
@@ -21,7 +21,7 @@ const CONNECTIONS_MAX: usize = 256;
 
 /// An event to report to the user.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum News {
+pub(crate) enum ForwardEvent {
     /// New connections now go to another pod.
     Moved {
         pod: String,
@@ -29,9 +29,9 @@ pub(crate) enum News {
         replaced: bool,
     },
     /// No pod could be reached for a connection.
-    Nowhere(String),
+    Unreachable(String),
     /// An established connection failed.
-    Cut {
+    ConnectionLost {
         pod: String,
         /// The error reported by the pod's side.
         why: String,
@@ -49,10 +49,10 @@ impl Forward {
     /// Forwards a free local port to the gRPC port of a ready pod, initially `first`.
     pub(crate) async fn to_clients(
         brokers: Brokers,
-        first: Chosen,
-        tell: impl Tell,
+        first: ReadyPod,
+        notify: impl EventHandler,
     ) -> Outcome<Forward> {
-        Forward::start(brokers, free_port().await?, CLIENT_PORT, first, tell)
+        Forward::start(brokers, free_port().await?, CLIENT_PORT, first, notify)
     }
 
     /// Forwards connections from `listener` to `port` of a ready pod, initially `first`.
@@ -60,8 +60,8 @@ impl Forward {
         brokers: Brokers,
         listener: TcpListener,
         port: u16,
-        first: Chosen,
-        tell: impl Tell,
+        first: ReadyPod,
+        notify: impl EventHandler,
     ) -> Outcome<Forward> {
         let address = listener
             .local_addr()
@@ -70,8 +70,8 @@ impl Forward {
             brokers,
             port,
             current: Mutex::new(first),
-            trouble: Mutex::default(),
-            tell: Box::new(tell),
+            last_error: Mutex::default(),
+            notify: Box::new(notify),
         };
         let task = tokio::spawn(serve(listener, Arc::new(router)));
         Ok(Forward { address, task })
@@ -89,16 +89,18 @@ impl Drop for Forward {
 }
 
 /// Callback for forwarding events.
-pub(crate) trait Tell: Fn(News) + Send + Sync + 'static {}
-impl<F: Fn(News) + Send + Sync + 'static> Tell for F {}
+pub(crate) trait EventHandler: Fn(ForwardEvent) + Send + Sync + 'static {}
+impl<F: Fn(ForwardEvent) + Send + Sync + 'static> EventHandler for F {}
 
-impl News {
+impl ForwardEvent {
     /// Returns the error message, if the event is an error.
-    pub(crate) fn trouble(&self) -> Option<String> {
+    pub(crate) fn error_message(&self) -> Option<String> {
         match self {
-            News::Moved { .. } => None,
-            News::Nowhere(why) => Some(format!("cannot forward a connection: {why}")),
-            News::Cut { pod, why } => Some(format!("lost a connection to pod {pod}: {why}")),
+            ForwardEvent::Moved { .. } => None,
+            ForwardEvent::Unreachable(why) => Some(format!("cannot forward a connection: {why}")),
+            ForwardEvent::ConnectionLost { pod, why } => {
+                Some(format!("lost a connection to pod {pod}: {why}"))
+            }
         }
     }
 }
@@ -116,26 +118,26 @@ async fn serve(listener: TcpListener, router: Arc<Router>) {
         tokio::select! {
             accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
                 Ok((local, _)) => {
-                    connections.spawn(connection(Arc::clone(&router), local));
+                    connections.spawn(handle_connection(Arc::clone(&router), local));
                 }
                 // Out of file descriptors, or the client has already disconnected. Keep listening.
-                Err(_) => sleep(POD_INTERVAL).await,
+                Err(_) => sleep(POD_POLL_INTERVAL).await,
             },
             Some(_) = connections.join_next() => {}
         }
     }
 }
 
-async fn connection(router: Arc<Router>, local: TcpStream) {
+async fn handle_connection(router: Arc<Router>, local: TcpStream) {
     // A failure only slows down small requests.
     let _ = local.set_nodelay(true);
     match router.tunnel().await {
         Ok((pod, tunnel)) => {
-            if let Err(why) = tunnel.carry(local).await {
-                router.complain(News::Cut { pod, why });
+            if let Err(why) = tunnel.relay(local).await {
+                router.report_error(ForwardEvent::ConnectionLost { pod, why });
             }
         }
-        Err(failure) => router.complain(News::Nowhere(in_one_line(&failure))),
+        Err(failure) => router.report_error(ForwardEvent::Unreachable(in_one_line(&failure))),
     }
 }
 
@@ -143,10 +145,10 @@ async fn connection(router: Arc<Router>, local: TcpStream) {
 struct Router {
     brokers: Brokers,
     port: u16,
-    current: Mutex<Chosen>,
+    current: Mutex<ReadyPod>,
     /// The last error reported. Clients retry repeatedly, so identical errors are reported once.
-    trouble: Mutex<Option<News>>,
-    tell: Box<dyn Tell>,
+    last_error: Mutex<Option<ForwardEvent>>,
+    notify: Box<dyn EventHandler>,
 }
 
 impl Router {
@@ -155,18 +157,18 @@ impl Router {
     async fn tunnel(&self) -> Outcome<(String, PodConnection)> {
         let deadline = Instant::now() + POD_WAIT;
         loop {
-            let refusal = match self.attempt().await {
+            let api_error = match self.attempt().await {
                 Ok(reached) => return Ok(reached),
-                Err(refusal) => refusal,
+                Err(api_error) => api_error,
             };
-            if refusal.forbidden || Instant::now() + POD_INTERVAL > deadline {
-                return Err(refusal.failure);
+            if api_error.forbidden || Instant::now() + POD_POLL_INTERVAL > deadline {
+                return Err(api_error.failure);
             }
-            sleep(POD_INTERVAL).await;
+            sleep(POD_POLL_INTERVAL).await;
         }
     }
 
-    async fn attempt(&self) -> Result<(String, PodConnection), Refusal> {
+    async fn attempt(&self) -> Result<(String, PodConnection), ApiError> {
         let preferred = self.current().uid.clone();
         let ready = self.brokers.ready(Some(&preferred)).await?;
         let mut last = None;
@@ -177,10 +179,10 @@ impl Router {
             };
             match opened {
                 Ok(connection) => {
-                    self.moved(pod);
+                    self.set_current(pod);
                     return Ok((pod.name.clone(), connection));
                 }
-                Err(refusal) => last = Some(refusal),
+                Err(api_error) => last = Some(api_error),
             }
         }
         Err(last.expect("there was at least one ready pod"))
@@ -188,7 +190,7 @@ impl Router {
 
     /// Kubernetes lists a dead or frozen broker as ready until its probes fail, so require a
     /// response from the broker first.
-    async fn open_if_alive(&self, pod: &Chosen) -> Result<PodConnection, Refusal> {
+    async fn open_if_alive(&self, pod: &ReadyPod) -> Result<PodConnection, ApiError> {
         let mut grpc = self.open(pod, CLIENT_PORT).await?;
         grpc.wait_for_broker().await?;
         match self.port {
@@ -197,31 +199,37 @@ impl Router {
         }
     }
 
-    async fn open(&self, pod: &Chosen, port: u16) -> Result<PodConnection, Refusal> {
+    async fn open(&self, pod: &ReadyPod, port: u16) -> Result<PodConnection, ApiError> {
         let brokers = &self.brokers;
         PodConnection::open(&brokers.kubernetes, &brokers.namespace, &pod.name, port).await
     }
 
-    fn moved(&self, pod: &Chosen) {
+    fn set_current(&self, pod: &ReadyPod) {
         let before = std::mem::replace(&mut *self.current(), pod.clone());
         if before.uid != pod.uid {
-            *self.trouble.lock().unwrap_or_else(PoisonError::into_inner) = None;
-            (self.tell)(News::Moved {
+            *self
+                .last_error
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner) = None;
+            (self.notify)(ForwardEvent::Moved {
                 pod: pod.name.clone(),
                 replaced: before.name == pod.name,
             });
         }
     }
 
-    fn complain(&self, news: News) {
-        let mut trouble = self.trouble.lock().unwrap_or_else(PoisonError::into_inner);
-        if trouble.as_ref() != Some(&news) {
-            (self.tell)(news.clone());
-            *trouble = Some(news);
+    fn report_error(&self, event: ForwardEvent) {
+        let mut last_error = self
+            .last_error
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        if last_error.as_ref() != Some(&event) {
+            (self.notify)(event.clone());
+            *last_error = Some(event);
         }
     }
 
-    fn current(&self) -> std::sync::MutexGuard<'_, Chosen> {
+    fn current(&self) -> std::sync::MutexGuard<'_, ReadyPod> {
         self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

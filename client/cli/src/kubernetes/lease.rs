@@ -8,7 +8,7 @@ use kube::ResourceExt as _;
 use kube::api::ListParams;
 use serde::Serialize;
 
-use super::{Kubernetes, Refusal};
+use super::{ApiError, Kubernetes};
 
 /// The current or last holder of an operator Lease.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -31,24 +31,24 @@ impl Operator {
             "operator {} in namespace {}, which renewed its Lease {} ago",
             self.holder,
             self.namespace,
-            crate::units::show_age(ago)
+            crate::units::format_age(ago)
         )
     }
 }
 
 /// Returns the holders of all operator Leases. Not every user is permitted to read them.
-pub(crate) async fn operators(kubernetes: &Kubernetes) -> Result<Vec<Operator>, Refusal> {
+pub(crate) async fn operators(kubernetes: &Kubernetes) -> Result<Vec<Operator>, ApiError> {
     let params = ListParams::default().labels(headwater_crds::LEASE_SELECTOR);
     let leases: Vec<Lease> = kubernetes.list("Leases", None, &params).await?;
     let now = Timestamp::now();
     Ok(leases
         .iter()
-        .filter_map(|lease| judge(lease, now))
+        .filter_map(|lease| holder_of(lease, now))
         .collect())
 }
 
 /// Returns the holder of the Lease, or `None` if it was released.
-fn judge(lease: &Lease, now: Timestamp) -> Option<Operator> {
+fn holder_of(lease: &Lease, now: Timestamp) -> Option<Operator> {
     let spec = lease.spec.as_ref()?;
     let holder = spec
         .holder_identity
@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_operator_acts_while_its_lease_was_renewed_within_its_duration() {
+    fn operator_is_active_until_its_lease_expires() {
         let lease = |holder: &str| {
             serde_json::from_value::<Lease>(serde_json::json!({
                 "metadata": {"name": "headwater-operator", "namespace": "headwater"},
@@ -84,15 +84,19 @@ mod tests {
             }))
             .unwrap()
         };
-        let acts = |now: &str| judge(&lease("op-1"), now.parse().unwrap()).unwrap().acts;
-        assert!(acts("2026-01-01T00:00:14Z"));
-        assert!(!acts("2026-01-01T00:01:00Z"));
+        let is_active = |now: &str| {
+            holder_of(&lease("op-1"), now.parse().unwrap())
+                .unwrap()
+                .acts
+        };
+        assert!(is_active("2026-01-01T00:00:14Z"));
+        assert!(!is_active("2026-01-01T00:01:00Z"));
         // The local clock is slightly behind.
-        assert!(acts("2025-12-31T23:59:50Z"));
+        assert!(is_active("2025-12-31T23:59:50Z"));
         let now = "2026-01-01T00:00:02Z".parse().unwrap();
-        assert!(judge(&lease(""), now).is_none());
+        assert!(holder_of(&lease(""), now).is_none());
         assert_eq!(
-            judge(&lease("op-1"), now).unwrap().describe(),
+            holder_of(&lease("op-1"), now).unwrap().describe(),
             "operator op-1 in namespace headwater, which renewed its Lease 2s ago"
         );
     }

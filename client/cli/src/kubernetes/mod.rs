@@ -1,6 +1,5 @@
 //! Access to Kubernetes: the API server connection, broker pods, and tunnels to them.
 
-pub(crate) mod ask;
 pub(crate) mod brokers;
 mod config;
 mod connection;
@@ -8,6 +7,7 @@ mod failure;
 pub(crate) mod forward;
 pub(crate) mod lease;
 mod proxy;
+pub(crate) mod request;
 mod tunnel;
 
 use std::fmt::Debug;
@@ -21,11 +21,11 @@ use kube::{Client, Resource, ResourceExt as _};
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::connection::PodConnection;
-pub(crate) use self::failure::{Refusal, in_one_line};
+pub(crate) use self::failure::{ApiError, in_one_line};
 pub(crate) use self::tunnel::{Tunnel, ready_pod};
 
 use crate::failure::{Exit, Failure, Outcome};
-use crate::place::InKubernetes;
+use crate::location::KubernetesCluster;
 
 /// Maximum time to connect to the API server.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -42,7 +42,7 @@ pub(crate) struct KubeArgs {
     pub(crate) kubeconfig: Option<PathBuf>,
 }
 
-impl InKubernetes {
+impl KubernetesCluster {
     /// Returns the equivalent command-line flags.
     fn args(&self) -> KubeArgs {
         KubeArgs {
@@ -57,7 +57,7 @@ impl InKubernetes {
 pub(crate) struct Kubernetes {
     client: Client,
     /// The server URL and kube context, for messages.
-    whom: String,
+    server: String,
     /// The kubeconfig context. `None` inside a pod.
     context: Option<String>,
     /// The default namespace.
@@ -68,7 +68,7 @@ pub(crate) struct Kubernetes {
 
 impl Debug for Kubernetes {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("Kubernetes").field(&self.whom).finish()
+        f.debug_tuple("Kubernetes").field(&self.server).finish()
     }
 }
 
@@ -79,17 +79,17 @@ impl Kubernetes {
         let _ = rustls::crypto::ring::default_provider().install_default();
         let (mut config, context) = config::read(args).await?;
         config.connect_timeout = Some(timeout.min(CONNECT_TIMEOUT));
-        let whom = match &context {
+        let server = match &context {
             Some(context) => format!("{} of kube context {context}", config.cluster_url),
             None => config.cluster_url.to_string(),
         };
         let namespace = config.default_namespace.clone();
         let client = Client::try_from(config).map_err(|error| {
-            Failure::new("cannot use the kubeconfig").why(failure::chain(&error))
+            Failure::new("cannot use the kubeconfig").why(failure::error_chain(&error))
         })?;
         Ok(Kubernetes {
             client,
-            whom,
+            server,
             context,
             namespace,
             timeout,
@@ -118,22 +118,22 @@ impl Kubernetes {
     }
 
     /// Awaits a request with the timeout, and converts its error.
-    pub(crate) async fn ask<T>(
+    pub(crate) async fn call<T>(
         &self,
-        doing: &str,
+        action: &str,
         request: impl Future<Output = kube::Result<T>>,
-    ) -> Result<T, Refusal> {
+    ) -> Result<T, ApiError> {
         match tokio::time::timeout(self.timeout, request).await {
-            Ok(Ok(answer)) => Ok(answer),
-            Ok(Err(error)) => Err(Refusal::new(doing, &error, &self.whom)),
-            Err(_) => Err(Refusal::late(doing, self.timeout, &self.whom)),
+            Ok(Ok(response)) => Ok(response),
+            Ok(Err(error)) => Err(ApiError::new(action, &error, &self.server)),
+            Err(_) => Err(ApiError::timeout(action, self.timeout, &self.server)),
         }
     }
 
     /// The API server's version.
-    pub(crate) async fn version(&self) -> Result<String, Refusal> {
+    pub(crate) async fn version(&self) -> Result<String, ApiError> {
         let request = self.client.apiserver_version();
-        Ok(self.ask("read the version", request).await?.git_version)
+        Ok(self.call("read the version", request).await?.git_version)
     }
 
     /// Lists the objects of a kind in one namespace, or in all.
@@ -142,13 +142,13 @@ impl Kubernetes {
         what: &str,
         namespace: Option<&str>,
         params: &ListParams,
-    ) -> Result<Vec<K>, Refusal>
+    ) -> Result<Vec<K>, ApiError>
     where
         K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
         K: Clone + Debug + DeserializeOwned,
     {
         let api = self.api::<K>(namespace);
-        let list = self.ask(&format!("list {what}"), api.list(params)).await?;
+        let list = self.call(&format!("list {what}"), api.list(params)).await?;
         Ok(list.items)
     }
 
@@ -159,29 +159,33 @@ impl Kubernetes {
     pub(crate) async fn clusters(&self, namespace: Option<&str>) -> Outcome<Vec<Cluster>> {
         let params = ListParams::default();
         let listed = self.list("Clusters", namespace, &params).await;
-        listed.map_err(|refusal| match refusal.missing {
+        listed.map_err(|api_error| match api_error.missing {
             true => Failure::new("Headwater is not installed in this Kubernetes cluster")
                 .exit(Exit::NotFound)
-                .why(format!("{} has no CRD clusters.headwater.dev", self.whom))
+                .why(format!("{} has no CRD clusters.headwater.dev", self.server))
                 .fix(
                     "install the chart: helm install headwater charts/headwater -n headwater \
                      --create-namespace\nor choose another context with --kube-context NAME",
                 ),
-            false => refusal.failure,
+            false => api_error.failure,
         })
     }
 
     /// Returns the named Cluster, or the only one in the namespace.
     pub(crate) async fn cluster(&self, namespace: &str, name: Option<&str>) -> Outcome<Cluster> {
         let clusters = self.clusters(Some(namespace)).await?;
-        choose(clusters, namespace, name)
+        select_cluster(clusters, namespace, name)
     }
 }
 
 /// Selects the named Cluster, or the only one.
-fn choose(mut clusters: Vec<Cluster>, namespace: &str, name: Option<&str>) -> Outcome<Cluster> {
+fn select_cluster(
+    mut clusters: Vec<Cluster>,
+    namespace: &str,
+    name: Option<&str>,
+) -> Outcome<Cluster> {
     let names: Vec<String> = clusters.iter().map(|cluster| cluster.name_any()).collect();
-    let found = match name {
+    let position = match name {
         Some(name) => names.iter().position(|known| known == name),
         None if names.len() > 1 => {
             return Err(Failure::usage("the namespace has several Clusters")
@@ -190,7 +194,7 @@ fn choose(mut clusters: Vec<Cluster>, namespace: &str, name: Option<&str>) -> Ou
         }
         None => (!names.is_empty()).then_some(0),
     };
-    match found {
+    match position {
         Some(index) => Ok(clusters.swap_remove(index)),
         None => Err(no_cluster(namespace, name, &names)),
     }
@@ -198,11 +202,11 @@ fn choose(mut clusters: Vec<Cluster>, namespace: &str, name: Option<&str>) -> Ou
 
 /// The error for a Cluster that does not exist in the namespace.
 pub(crate) fn no_cluster(namespace: &str, name: Option<&str>, known: &[String]) -> Failure {
-    let what = match name {
+    let summary = match name {
         Some(name) => format!("there is no Cluster {name} in namespace {namespace}"),
         None => format!("there is no Cluster in namespace {namespace}"),
     };
-    let failure = Failure::new(what).exit(Exit::NotFound);
+    let failure = Failure::new(summary).exit(Exit::NotFound);
     let failure = match known {
         [] => failure,
         known => failure.why(format!("its Clusters are {}", known.join(", "))),
@@ -229,9 +233,9 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_need_not_be_named_if_it_is_the_only_one() {
+    fn only_cluster_needs_no_name() {
         let check = |names: &[&str], name: Option<&str>, chosen: Result<&str, Exit>| {
-            let got = choose(clusters(names), "shop", name);
+            let got = select_cluster(clusters(names), "shop", name);
             let got = got.map(|cluster| cluster.name_any());
             assert_eq!(got.as_deref().map_err(|failure| failure.exit), chosen);
         };

@@ -10,7 +10,7 @@ use crate::failure::{Failure, Outcome};
 
 /// Sets the proxy to `named`, the kubeconfig's `proxy-url`, if present. Otherwise uses the
 /// environment's, unless the API server matches `NO_PROXY` or is local.
-pub(super) fn choose(
+pub(super) fn configure(
     config: &mut Config,
     named: Option<String>,
     variable: impl Fn(&str) -> Option<String>,
@@ -26,24 +26,24 @@ pub(super) fn choose(
     };
     let (source, proxy) = match named.filter(|proxy| !proxy.is_empty()) {
         Some(proxy) => ("proxy-url of the kubeconfig", Some(proxy)),
-        None if is_here(server.host().unwrap_or_default()) => (name, None),
+        None if is_loopback(server.host().unwrap_or_default()) => (name, None),
         None => {
-            let left_out = Matcher::builder()
+            let matcher = Matcher::builder()
                 .all("http://any.proxy")
                 .no(variable("NO_PROXY").unwrap_or_default())
                 .build();
-            let proxy = variable(name).filter(|_| left_out.intercept(server).is_some());
+            let proxy = variable(name).filter(|_| matcher.intercept(server).is_some());
             (name, proxy)
         }
     };
     config.proxy_url = match proxy {
         None => None,
         Some(proxy) => {
-            let whole = match proxy.contains("://") {
+            let url = match proxy.contains("://") {
                 true => proxy,
                 false => format!("http://{proxy}"),
             };
-            let parsed = whole.parse().map_err(|error| {
+            let parsed = url.parse().map_err(|error| {
                 Failure::new(format!("{source} is not a proxy address"))
                     .why(format!("{error}"))
                     .fix("write it as http://HOST:PORT")
@@ -54,7 +54,7 @@ pub(super) fn choose(
     Ok(())
 }
 
-fn is_here(host: &str) -> bool {
+fn is_loopback(host: &str) -> bool {
     let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
     host == "localhost" || address.is_ok_and(|address| address.is_loopback())
 }
@@ -70,30 +70,30 @@ mod tests {
             let known = variables.iter().find(|(known, _)| *known == name);
             known.map(|(_, value)| (*value).to_owned())
         };
-        choose(&mut config, named.map(str::to_owned), variable).unwrap();
+        configure(&mut config, named.map(str::to_owned), variable).unwrap();
         config.proxy_url.map(|proxy| proxy.to_string())
     }
 
     #[test]
-    fn a_proxy_is_used_unless_the_api_server_is_named_or_near() {
+    fn proxy_is_used_unless_the_api_server_is_excluded_or_local() {
         let set = ("HTTPS_PROXY", "http://proxy.corp:3128");
         let used = Some("http://proxy.corp:3128/".to_owned());
-        let far = "https://k8s.example.com:6443";
-        assert_eq!(proxy(far, None, &[set]), used);
+        let remote = "https://k8s.example.com:6443";
+        assert_eq!(proxy(remote, None, &[set]), used);
         assert_eq!(
-            proxy(far, None, &[("https_proxy", "proxy.corp:3128")]),
+            proxy(remote, None, &[("https_proxy", "proxy.corp:3128")]),
             used
         );
         assert_eq!(
-            proxy(far, None, &[("HTTP_PROXY", "http://proxy.corp:3128")]),
+            proxy(remote, None, &[("HTTP_PROXY", "http://proxy.corp:3128")]),
             None
         );
-        for near in [
+        for local in [
             "https://127.0.0.1:6443",
             "https://localhost:6443",
             "https://[::1]:6443",
         ] {
-            assert_eq!(proxy(near, None, &[set]), None, "{near}");
+            assert_eq!(proxy(local, None, &[set]), None, "{local}");
         }
         for (no, expected) in [
             ("k8s.example.com", None),
@@ -102,7 +102,11 @@ mod tests {
             // Listing the proxy's own address has no effect.
             ("proxy.corp", used.clone()),
         ] {
-            assert_eq!(proxy(far, None, &[set, ("NO_PROXY", no)]), expected, "{no}");
+            assert_eq!(
+                proxy(remote, None, &[set, ("NO_PROXY", no)]),
+                expected,
+                "{no}"
+            );
         }
         let inside = "https://10.1.2.3:6443";
         assert_eq!(
@@ -112,10 +116,10 @@ mod tests {
     }
 
     #[test]
-    fn the_proxy_of_the_kubeconfig_counts_whatever_the_environment_says() {
-        let own = Some("socks5://127.0.0.1:1080");
+    fn kubeconfig_proxy_overrides_the_environment() {
+        let configured = Some("socks5://127.0.0.1:1080");
         let variables = [("HTTPS_PROXY", "http://proxy.corp:3128"), ("NO_PROXY", "*")];
-        let used = proxy("https://127.0.0.1:6443", own, &variables);
+        let used = proxy("https://127.0.0.1:6443", configured, &variables);
         assert_eq!(used.as_deref(), Some("socks5://127.0.0.1:1080/"));
     }
 }

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use tokio::sync::OnceCell;
 
 use super::Kubernetes;
-use super::brokers::{Brokers, Chosen};
-use super::forward::{Forward, News};
+use super::brokers::{Brokers, ReadyPod};
+use super::forward::{Forward, ForwardEvent};
 use crate::failure::{Failure, Outcome};
-use crate::place::InKubernetes;
+use crate::location::KubernetesCluster;
 use crate::session::Session;
 
 /// A local port forwarded to a Cluster. It opens on first use and stays open until the command
@@ -18,37 +18,43 @@ pub(crate) struct Tunnel(Arc<OnceCell<Forward>>);
 
 impl Tunnel {
     /// Returns the local address, opening the tunnel if necessary.
-    pub(crate) async fn address(&self, to: &InKubernetes, session: &Session) -> Outcome<String> {
+    pub(crate) async fn address(
+        &self,
+        to: &KubernetesCluster,
+        session: &Session,
+    ) -> Outcome<String> {
         let forward = self.0.get_or_try_init(|| open(to, session)).await?;
         Ok(forward.address().to_string())
     }
 }
 
-async fn open(cluster: &InKubernetes, session: &Session) -> Outcome<Forward> {
+async fn open(cluster: &KubernetesCluster, session: &Session) -> Outcome<Forward> {
     let brokers = Brokers {
         kubernetes: Kubernetes::connect(&cluster.args(), session.timeout).await?,
         namespace: cluster.namespace.clone(),
         cluster: cluster.cluster.clone(),
     };
     let pod = ready_pod(&brokers, session).await?;
-    let (talk, verbose) = (session.talk, session.verbose > 0);
-    Forward::to_clients(brokers, pod, move |news| match (&news, news.trouble()) {
-        (_, Some(trouble)) => talk.note(trouble),
-        (News::Moved { pod, .. }, None) if verbose => {
-            talk.note(format!("switched to pod {pod}"));
+    let (ui, verbose) = (session.ui, session.verbose > 0);
+    Forward::to_clients(brokers, pod, move |event| {
+        match (&event, event.error_message()) {
+            (_, Some(message)) => ui.note(message),
+            (ForwardEvent::Moved { pod, .. }, None) if verbose => {
+                ui.note(format!("switched to pod {pod}"));
+            }
+            _ => {}
         }
-        _ => {}
     })
     .await
 }
 
 /// Returns a ready pod, waiting briefly in case one is restarting.
-pub(crate) async fn ready_pod(brokers: &Brokers, session: &Session) -> Outcome<Chosen> {
-    let waits = |failure: &Failure| {
+pub(crate) async fn ready_pod(brokers: &Brokers, session: &Session) -> Outcome<ReadyPod> {
+    let on_wait = |failure: &Failure| {
         let why = failure.why.as_deref().unwrap_or_default();
         session
-            .talk
-            .note(format!("{}: {why}; waiting", failure.what));
+            .ui
+            .note(format!("{}: {why}; waiting", failure.summary));
     };
-    Ok(brokers.first_ready(session.timeout, waits).await?)
+    Ok(brokers.first_ready(session.timeout, on_wait).await?)
 }

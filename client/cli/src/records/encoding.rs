@@ -8,28 +8,28 @@ use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
 pub(super) const WRONG_ENCODING: ErrorKind = ErrorKind::InvalidData;
 
 /// Error kind for input that is not text.
-pub(super) const NO_TEXT: ErrorKind = ErrorKind::Unsupported;
+pub(super) const NOT_TEXT: ErrorKind = ErrorKind::Unsupported;
 
 /// The meaning of a file's leading magic bytes.
 #[derive(Clone, Copy)]
-enum Mark {
+enum Signature {
     /// A byte order mark.
     Encoding(&'static Encoding),
     /// A format that cannot be decoded as text, with its name.
-    Other(&'static str),
+    Unsupported(&'static str),
 }
 
-static MARKS: [(&[u8], Mark); 8] = [
-    (b"\xef\xbb\xbf", Mark::Encoding(UTF_8)),
-    (b"\xff\xfe", Mark::Encoding(UTF_16LE)),
-    (b"\xfe\xff", Mark::Encoding(UTF_16BE)),
-    (b"\xff\xfe\0\0", Mark::Other("UTF-32")),
-    (b"\0\0\xfe\xff", Mark::Other("UTF-32")),
-    (b"\x1f\x8b", Mark::Other("gzip")),
-    (b"\x28\xb5\x2f\xfd", Mark::Other("zstd")),
+static SIGNATURES: [(&[u8], Signature); 8] = [
+    (b"\xef\xbb\xbf", Signature::Encoding(UTF_8)),
+    (b"\xff\xfe", Signature::Encoding(UTF_16LE)),
+    (b"\xfe\xff", Signature::Encoding(UTF_16BE)),
+    (b"\xff\xfe\0\0", Signature::Unsupported("UTF-32")),
+    (b"\0\0\xfe\xff", Signature::Unsupported("UTF-32")),
+    (b"\x1f\x8b", Signature::Unsupported("gzip")),
+    (b"\x28\xb5\x2f\xfd", Signature::Unsupported("zstd")),
     (
         b"PK\x03\x04",
-        Mark::Other("a ZIP archive, as .xlsx files are"),
+        Signature::Unsupported("a ZIP archive, as .xlsx files are"),
     ),
 ];
 
@@ -45,28 +45,33 @@ pub(crate) enum Charset {
 }
 
 /// A reader that decodes text to UTF-8 and drops its byte order mark.
-pub(super) struct Decoded {
+pub(super) struct DecodingReader {
     reader: BufReader<Box<dyn Read + Send>>,
     /// `None` passes bytes through.
     decoder: Option<Decoder>,
     /// A decoding error, returned after the preceding text has been read.
-    fault: Option<io::Error>,
+    pending_error: Option<io::Error>,
     ended: bool,
 }
 
-impl Decoded {
+impl DecodingReader {
     /// Detects the encoding from the first bytes.
     ///
     /// # Errors
     /// Fails if they identify a format that is not text.
-    pub(super) fn new(mut reader: Box<dyn Read + Send>, charset: Charset) -> io::Result<Decoded> {
-        let (head, mark) = read_mark(&mut reader, charset == Charset::Json)?;
+    pub(super) fn new(
+        mut reader: Box<dyn Read + Send>,
+        charset: Charset,
+    ) -> io::Result<DecodingReader> {
+        let (head, mark) = read_signature(&mut reader, charset == Charset::Json)?;
         let encoding = match (mark, charset) {
-            (Some(Mark::Other(what)), _) => {
-                return Err(io::Error::new(NO_TEXT, format!("it is {what}, not text")));
+            (Some(Signature::Unsupported(what)), _) => {
+                return Err(io::Error::new(NOT_TEXT, format!("it is {what}, not text")));
             }
-            (Some(Mark::Encoding(marked)), Charset::Any) => Some(marked).filter(|it| *it != UTF_8),
-            (Some(Mark::Encoding(encoding)), _) | (None, Charset::Named(encoding)) => {
+            (Some(Signature::Encoding(marked)), Charset::Any) => {
+                Some(marked).filter(|it| *it != UTF_8)
+            }
+            (Some(Signature::Encoding(encoding)), _) | (None, Charset::Named(encoding)) => {
                 Some(encoding)
             }
             (None, Charset::Any) => None,
@@ -76,25 +81,25 @@ impl Decoded {
                 _ => UTF_8,
             }),
         };
-        Ok(Decoded {
+        Ok(DecodingReader {
             reader: BufReader::new(Box::new(Cursor::new(head).chain(reader))),
             decoder: encoding.map(Encoding::new_decoder_without_bom_handling),
-            fault: None,
+            pending_error: None,
             ended: false,
         })
     }
 }
 
-impl Read for Decoded {
+impl Read for DecodingReader {
     /// `out` must have space for at least one character.
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let Some(decoder) = &mut self.decoder else {
             return self.reader.read(out);
         };
         loop {
-            if let Some(fault) = self.fault.take() {
+            if let Some(error) = self.pending_error.take() {
                 self.ended = true;
-                return Err(fault);
+                return Err(error);
             }
             if self.ended {
                 return Ok(0);
@@ -104,13 +109,13 @@ impl Read for Decoded {
             let (result, read, written) =
                 decoder.decode_to_utf8_without_replacement(raw, out, last);
             match result {
-                DecoderResult::Malformed(bad, behind) => {
-                    let first = read.checked_sub(usize::from(bad) + usize::from(behind));
+                DecoderResult::Malformed(bad, consumed_after) => {
+                    let first = read.checked_sub(usize::from(bad) + usize::from(consumed_after));
                     let byte = first.and_then(|first| raw.get(first));
                     let byte = byte.map_or_else(String::new, |byte| format!(": byte {byte:#04x}"));
                     let name = decoder.encoding().name();
                     let why = format!("it is not {name}{byte}");
-                    self.fault = Some(io::Error::new(WRONG_ENCODING, why));
+                    self.pending_error = Some(io::Error::new(WRONG_ENCODING, why));
                 }
                 DecoderResult::InputEmpty => self.ended = last,
                 DecoderResult::OutputFull => {}
@@ -125,11 +130,14 @@ impl Read for Decoded {
 
 /// Reads only as many bytes as needed to detect a signature, because the input may be interactive.
 /// Returns them without a byte order mark. For JSON it reads at least two bytes, to detect UTF-16.
-fn read_mark(reader: &mut impl Read, is_json: bool) -> io::Result<(Vec<u8>, Option<Mark>)> {
+fn read_signature(
+    reader: &mut impl Read,
+    is_json: bool,
+) -> io::Result<(Vec<u8>, Option<Signature>)> {
     let mut head = Vec::new();
     loop {
-        let may_go_on = |mark: &[u8]| mark.len() > head.len() && mark.starts_with(&head);
-        let wants_more = MARKS.iter().any(|(mark, _)| may_go_on(mark));
+        let may_match = |mark: &[u8]| mark.len() > head.len() && mark.starts_with(&head);
+        let wants_more = SIGNATURES.iter().any(|(mark, _)| may_match(mark));
         if !wants_more && (head.len() > 1 || !is_json) {
             break;
         }
@@ -137,9 +145,9 @@ fn read_mark(reader: &mut impl Read, is_json: bool) -> io::Result<(Vec<u8>, Opti
             break;
         }
     }
-    let found = MARKS.iter().filter(|(mark, _)| head.starts_with(mark));
+    let found = SIGNATURES.iter().filter(|(mark, _)| head.starts_with(mark));
     let longest = found.max_by_key(|(mark, _)| mark.len());
-    if let Some((mark, Mark::Encoding(_))) = longest {
+    if let Some((mark, Signature::Encoding(_))) = longest {
         head.drain(..mark.len());
     }
     Ok((head, longest.map(|(_, mark)| *mark)))
@@ -152,9 +160,9 @@ mod tests {
     use super::*;
 
     /// Returns one byte per read, like a slow pipe.
-    struct Slow(Cursor<Vec<u8>>);
+    struct OneByteReader(Cursor<Vec<u8>>);
 
-    impl Read for Slow {
+    impl Read for OneByteReader {
         fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
             let end = out.len().min(1);
             self.0.read(&mut out[..end])
@@ -165,7 +173,7 @@ mod tests {
         let decode = |reader: Box<dyn Read + Send>| {
             let mut text = vec![0; 16];
             let mut all = Vec::new();
-            let mut decoded = Decoded::new(reader, charset)?;
+            let mut decoded = DecodingReader::new(reader, charset)?;
             loop {
                 match decoded.read(&mut text)? {
                     0 => return Ok(all),
@@ -174,7 +182,7 @@ mod tests {
             }
         };
         let at_once = decode(Box::new(Cursor::new(bytes.to_vec())));
-        let slowly = decode(Box::new(Slow(Cursor::new(bytes.to_vec()))));
+        let slowly = decode(Box::new(OneByteReader(Cursor::new(bytes.to_vec()))));
         let message = |error: io::Error| error.to_string();
         let at_once = at_once.map_err(message);
         assert_eq!(at_once.is_ok(), slowly.is_ok());
@@ -189,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn marked_text_is_read_without_its_mark() {
+    fn byte_order_mark_is_dropped() {
         let text = "é \u{1f600}, and more than sixteen bytes\r\n";
         let marked = format!("\u{feff}{text}");
         for charset in [Charset::Any, Charset::Json, Charset::Named(WINDOWS_1252)] {
@@ -205,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn unmarked_bytes_stay_as_they_are_unless_an_encoding_is_named() {
+    fn bytes_without_bom_pass_through_unless_an_encoding_is_given() {
         let bytes = b"Z\xfcrich\0\xff\n";
         assert_eq!(decode(bytes, Charset::Any), Ok(bytes.to_vec()));
         let named = Charset::Named(WINDOWS_1252);
@@ -216,19 +224,19 @@ mod tests {
     }
 
     #[test]
-    fn json_is_found_in_unmarked_utf_16_and_refused_in_code_pages() {
+    fn json_is_detected_in_utf_16_without_bom_and_rejected_in_code_pages() {
         let text = "{\"value\":\"é\"}";
         assert_eq!(decode(text.as_bytes(), Charset::Json), Ok(text.into()));
         for bytes in [u16::to_le_bytes, u16::to_be_bytes] {
             let file = utf16(text, bytes);
             assert_eq!(decode(&file, Charset::Json), Ok(text.into()));
         }
-        let fault = decode(b"{\"value\":\"Z\xfcrich\"}", Charset::Json).unwrap_err();
-        assert_eq!(fault, "it is not UTF-8: byte 0xfc");
+        let error = decode(b"{\"value\":\"Z\xfcrich\"}", Charset::Json).unwrap_err();
+        assert_eq!(error, "it is not UTF-8: byte 0xfc");
     }
 
     #[test]
-    fn what_is_no_text_is_named() {
+    fn non_text_input_is_identified() {
         let cases = [
             (&b"\x1f\x8b\x08"[..], "it is gzip, not text"),
             (
@@ -238,9 +246,9 @@ mod tests {
             (b"\xff\xfe\0\0a\0\0\0", "it is UTF-32, not text"),
             (b"\xff\xfea", "it is not UTF-16LE"),
         ];
-        for (file, fault) in cases {
+        for (file, expected) in cases {
             let got = decode(file, Charset::Any).unwrap_err();
-            assert!(got.starts_with(fault), "{got}");
+            assert!(got.starts_with(expected), "{got}");
         }
     }
 }

@@ -5,27 +5,27 @@ use std::io::{self, BufRead, BufReader, Read};
 use serde::de::IgnoredAny;
 use tokio::sync::mpsc;
 
-use super::encoding::{NO_TEXT, WRONG_ENCODING};
+use super::encoding::{NOT_TEXT, WRONG_ENCODING};
 use super::parsed::ParsedRecord;
 use crate::failure::{Failure, Outcome};
-use crate::moment::show_utc;
+use crate::timestamp::format_utc;
 
 /// Maximum length of a line or value. It exceeds the largest batch that a broker can be configured
 /// to accept.
-const PIECE_BYTES_MAX: u64 = 64 << 20;
+const ITEM_BYTES_MAX: u64 = 64 << 20;
 
 /// Size of the read buffer.
 const BUFFER_BYTES: usize = 1 << 20;
 
 /// Maximum records per chunk: enough to amortize the channel overhead.
-const RECORDS_AT_ONCE: usize = 1024;
+const CHUNK_RECORDS_MAX: usize = 1024;
 
 /// Earlier timestamps are probably in the wrong unit.
 const YEAR_2000_MS: i64 = 946_684_800_000;
 
 /// Consecutive records of the input.
 #[derive(Debug, Default)]
-pub(crate) struct Handover {
+pub(crate) struct Chunk {
     pub(crate) records: Vec<ParsedRecord>,
     /// Input bytes consumed for these records.
     pub(crate) bytes: u64,
@@ -35,30 +35,30 @@ pub(crate) struct Handover {
 
 /// Collects records into chunks and sends them over a channel.
 pub(super) struct Outbox {
-    sender: mpsc::Sender<Outcome<Handover>>,
-    gathered: Handover,
+    sender: mpsc::Sender<Outcome<Chunk>>,
+    pending: Chunk,
     /// Records still to skip.
     skip: u64,
     /// Records still to read. Zero once the receiver is gone.
-    wanted: u64,
+    remaining: u64,
     /// Whether the warning about an implausible timestamp was already given.
-    noted_time: bool,
+    timestamp_warned: bool,
 }
 
 impl Outbox {
     /// Skips `skip` records, then passes on at most `max`.
-    pub(super) fn new(sender: mpsc::Sender<Outcome<Handover>>, skip: u64, max: u64) -> Outbox {
+    pub(super) fn new(sender: mpsc::Sender<Outcome<Chunk>>, skip: u64, max: u64) -> Outbox {
         Outbox {
             sender,
-            gathered: Handover::default(),
+            pending: Chunk::default(),
             skip,
-            wanted: max,
-            noted_time: false,
+            remaining: max,
+            timestamp_warned: false,
         }
     }
 
     fn push(&mut self, record: ParsedRecord) {
-        if self.wanted == 0 {
+        if self.remaining == 0 {
             return;
         }
         if self.skip > 0 {
@@ -68,39 +68,39 @@ impl Outbox {
         if let Some(time_ms) = record
             .timestamp_ms
             .filter(|time_ms| *time_ms < YEAR_2000_MS)
-            && !self.noted_time
+            && !self.timestamp_warned
         {
-            self.noted_time = true;
-            self.gathered.notes.push(format!(
+            self.timestamp_warned = true;
+            self.pending.notes.push(format!(
                 "line {}: the timestamp {time_ms} is {}; timestamps count milliseconds since 1970",
                 record.line,
-                show_utc(time_ms)
+                format_utc(time_ms)
             ));
         }
-        self.wanted -= 1;
-        self.gathered.records.push(record);
-        if self.gathered.records.len() == RECORDS_AT_ONCE {
-            self.hand_over();
+        self.remaining -= 1;
+        self.pending.records.push(record);
+        if self.pending.records.len() == CHUNK_RECORDS_MAX {
+            self.flush();
         }
     }
 
     /// Sends the pending chunk. Blocks while the channel is full.
-    fn hand_over(&mut self) {
-        if self.gathered.records.is_empty() && self.gathered.notes.is_empty() {
+    fn flush(&mut self) {
+        if self.pending.records.is_empty() && self.pending.notes.is_empty() {
             return;
         }
-        let gathered = std::mem::take(&mut self.gathered);
-        if self.sender.blocking_send(Ok(gathered)).is_err() {
-            self.wanted = 0;
+        let chunk = std::mem::take(&mut self.pending);
+        if self.sender.blocking_send(Ok(chunk)).is_err() {
+            self.remaining = 0;
         }
     }
 
     /// Flushes the last records, then sends the read error, if any, unless enough records were
     /// read.
-    pub(super) fn end(mut self, outcome: Outcome) {
-        self.hand_over();
+    pub(super) fn finish(mut self, outcome: Outcome) {
+        self.flush();
         if let Err(failure) = outcome
-            && self.wanted > 0
+            && self.remaining > 0
         {
             // The receiver is gone if producing has failed in the meantime.
             let _ = self.sender.blocking_send(Err(failure));
@@ -110,15 +110,15 @@ impl Outbox {
 
 /// A position in the input. Line and column start at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place {
+pub(super) struct TextPosition {
     pub(super) line: u64,
     pub(super) column: u64,
 }
 
-impl Place {
-    const START: Place = Place { line: 1, column: 1 };
+impl TextPosition {
+    const START: TextPosition = TextPosition { line: 1, column: 1 };
 
-    fn pass(&mut self, bytes: &[u8]) {
+    fn advance(&mut self, bytes: &[u8]) {
         let line_feeds = bytes.iter().filter(|byte| **byte == b'\n').count();
         self.line += line_feeds as u64;
         match bytes.iter().rposition(|byte| *byte == b'\n') {
@@ -130,26 +130,26 @@ impl Place {
 
 /// An error that ends reading.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Fault {
+pub(super) struct InputError {
     /// The line where the error was detected.
     pub(super) line: u64,
     pub(super) why: String,
     pub(super) fix: Option<String>,
 }
 
-impl Fault {
+impl InputError {
     /// An I/O or decoding error on `line`.
-    pub(super) fn io(line: u64, error: &io::Error) -> Fault {
+    pub(super) fn io(line: u64, error: &io::Error) -> InputError {
         let fix = match error.kind() {
             WRONG_ENCODING => {
                 "name its encoding, such as --encoding windows-1252, or save it as UTF-8"
             }
-            NO_TEXT => {
+            NOT_TEXT => {
                 "unpack it, or save it as text in UTF-8; --format raw sends it as one record"
             }
             _ => "",
         };
-        Fault {
+        InputError {
             line,
             why: error.to_string(),
             fix: (!fix.is_empty()).then(|| fix.to_owned()),
@@ -157,7 +157,7 @@ impl Fault {
     }
 
     /// Converts to a user-facing failure. `name` names the input.
-    pub(super) fn failure(self, name: &str) -> Failure {
+    pub(super) fn into_failure(self, name: &str) -> Failure {
         let failure = Failure::new(format!("cannot read line {} of {name}", self.line));
         let failure = failure.why(self.why);
         match self.fix {
@@ -170,7 +170,7 @@ impl Fault {
 /// A buffered reader that tracks its position.
 pub(super) struct Input<'a> {
     reader: BufReader<Box<dyn Read + Send>>,
-    place: Place,
+    position: TextPosition,
     outbox: &'a mut Outbox,
 }
 
@@ -187,17 +187,17 @@ impl BufRead for Input<'_> {
     /// wanted.
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
         if self.reader.buffer().is_empty() {
-            self.outbox.hand_over();
+            self.outbox.flush();
         }
-        match self.outbox.wanted {
+        match self.outbox.remaining {
             0 => Ok(&[]),
             _ => self.reader.fill_buf(),
         }
     }
 
     fn consume(&mut self, bytes: usize) {
-        self.place.pass(&self.reader.buffer()[..bytes]);
-        self.outbox.gathered.bytes += bytes as u64;
+        self.position.advance(&self.reader.buffer()[..bytes]);
+        self.outbox.pending.bytes += bytes as u64;
         self.reader.consume(bytes);
     }
 }
@@ -206,18 +206,18 @@ impl<'a> Input<'a> {
     pub(super) fn new(reader: Box<dyn Read + Send>, outbox: &'a mut Outbox) -> Input<'a> {
         Input {
             reader: BufReader::with_capacity(BUFFER_BYTES, reader),
-            place: Place::START,
+            position: TextPosition::START,
             outbox,
         }
     }
 
     /// The position of the next byte.
-    pub(super) fn place(&self) -> Place {
-        self.place
+    pub(super) fn position(&self) -> TextPosition {
+        self.position
     }
 
-    pub(super) fn is_wanted(&self) -> bool {
-        self.outbox.wanted > 0
+    pub(super) fn wants_more(&self) -> bool {
+        self.outbox.remaining > 0
     }
 
     /// Emits a parsed record.
@@ -227,39 +227,41 @@ impl<'a> Input<'a> {
 
     /// Emits a warning for the user.
     pub(super) fn note(&mut self, note: &str) {
-        self.outbox.gathered.notes.push(note.to_owned());
+        self.outbox.pending.notes.push(note.to_owned());
     }
 
     /// Reads the next line, without its LF or CRLF. Returns false at EOF.
-    pub(super) fn line(&mut self, line: &mut Vec<u8>) -> Result<bool, Fault> {
-        line.clear();
-        let mut limited = self.by_ref().take(PIECE_BYTES_MAX);
-        let read = limited.read_until(b'\n', line);
-        let read = read.map_err(|error| Fault::io(self.place.line, &error))? as u64;
-        if line.pop_if(|last| *last == b'\n').is_some() {
-            line.pop_if(|last| *last == b'\r');
-        } else if read == PIECE_BYTES_MAX {
+    pub(super) fn next_line(&mut self, line_bytes: &mut Vec<u8>) -> Result<bool, InputError> {
+        line_bytes.clear();
+        let mut limited = self.by_ref().take(ITEM_BYTES_MAX);
+        let read = limited.read_until(b'\n', line_bytes);
+        let read = read.map_err(|error| InputError::io(self.position.line, &error))? as u64;
+        if line_bytes.pop_if(|last| *last == b'\n').is_some() {
+            line_bytes.pop_if(|last| *last == b'\r');
+        } else if read == ITEM_BYTES_MAX {
             return Err(self.too_long());
         }
         Ok(read > 0)
     }
 
     /// Reads the remaining input.
-    pub(super) fn rest(&mut self, rest: &mut Vec<u8>) -> Result<(), Fault> {
-        let mut limited = self.by_ref().take(PIECE_BYTES_MAX);
-        let read = limited.read_to_end(rest);
-        match read.map_err(|error| Fault::io(self.place.line, &error))? as u64 {
-            PIECE_BYTES_MAX => Err(self.too_long()),
+    pub(super) fn read_rest(&mut self, bytes: &mut Vec<u8>) -> Result<(), InputError> {
+        let mut limited = self.by_ref().take(ITEM_BYTES_MAX);
+        let read = limited.read_to_end(bytes);
+        match read.map_err(|error| InputError::io(self.position.line, &error))? as u64 {
+            ITEM_BYTES_MAX => Err(self.too_long()),
             _ => Ok(()),
         }
     }
 
     /// Returns the first byte of the next JSON token without consuming it, or `None` at EOF. Skips
     /// whitespace and the byte order marks of concatenated files.
-    pub(super) fn peek(&mut self) -> Result<Option<u8>, Fault> {
+    pub(super) fn peek(&mut self) -> Result<Option<u8>, InputError> {
         loop {
-            let line = self.place.line;
-            let buffer = self.fill_buf().map_err(|error| Fault::io(line, &error))?;
+            let line = self.position.line;
+            let buffer = self
+                .fill_buf()
+                .map_err(|error| InputError::io(line, &error))?;
             let is_blank = |byte: &u8| b" \t\r\n\xef\xbb\xbf".contains(byte);
             let blanks = buffer.iter().take_while(|byte| is_blank(byte)).count();
             let next = buffer.get(blanks).copied();
@@ -273,30 +275,32 @@ impl<'a> Input<'a> {
 
     /// Reads one JSON value, delimited by its brackets and quotes. The caller's parser validates
     /// it.
-    pub(super) fn json(&mut self, value: &mut Vec<u8>) -> Result<(), Fault> {
+    pub(super) fn next_json(&mut self, value: &mut Vec<u8>) -> Result<(), InputError> {
         value.clear();
-        let mut frame = Frame::default();
-        let mut look_at_bytes = 0;
+        let mut scanner = JsonScanner::default();
+        let mut next_check_bytes = 0;
         loop {
-            let line = self.place.line;
-            let buffer = self.fill_buf().map_err(|error| Fault::io(line, &error))?;
+            let line = self.position.line;
+            let buffer = self
+                .fill_buf()
+                .map_err(|error| InputError::io(line, &error))?;
             if buffer.is_empty() {
                 return Ok(());
             }
-            let end = frame.end(buffer, value.is_empty());
+            let end = scanner.find_end(buffer, value.is_empty());
             let bytes = end.unwrap_or(buffer.len());
             value.extend_from_slice(&buffer[..bytes]);
             self.consume(bytes);
             if end.is_some() {
                 return Ok(());
             }
-            if value.len() as u64 > PIECE_BYTES_MAX {
+            if value.len() as u64 > ITEM_BYTES_MAX {
                 return Err(self.too_long());
             }
             // An unterminated value would swallow the rest of the input. Check for syntax errors
             // each time the size doubles, which keeps the cost linear.
-            if value.len() >= look_at_bytes {
-                look_at_bytes = 2 * value.len();
+            if value.len() >= next_check_bytes {
+                next_check_bytes = 2 * value.len();
                 // The parser treats a trailing `-` or `1e` as invalid rather than incomplete, so
                 // leave a trailing number out.
                 let is_of_number = |byte: &u8| b"+-.0123456789Ee".contains(byte);
@@ -310,10 +314,10 @@ impl<'a> Input<'a> {
         }
     }
 
-    fn too_long(&self) -> Fault {
-        Fault {
-            line: self.place.line,
-            why: format!("it is longer than {PIECE_BYTES_MAX} bytes"),
+    fn too_long(&self) -> InputError {
+        InputError {
+            line: self.position.line,
+            why: format!("it is longer than {ITEM_BYTES_MAX} bytes"),
             fix: None,
         }
     }
@@ -321,7 +325,7 @@ impl<'a> Input<'a> {
 
 /// Tracks bracket depth and string state to find the end of a JSON value.
 #[derive(Default)]
-struct Frame {
+struct JsonScanner {
     depth: usize,
     in_string: bool,
     is_escaped: bool,
@@ -329,17 +333,17 @@ struct Frame {
     is_bare: bool,
 }
 
-impl Frame {
+impl JsonScanner {
     /// Returns the end of the value in `bytes`, if it ends there. `is_first` is set if `bytes`
     /// starts with the value's first byte.
-    fn end(&mut self, bytes: &[u8], begins: bool) -> Option<usize> {
-        if begins {
+    fn find_end(&mut self, bytes: &[u8], is_first: bool) -> Option<usize> {
+        if is_first {
             self.is_bare = !matches!(bytes.first(), Some(b'{' | b'[' | b'"'));
         }
         if self.is_bare {
-            let from = usize::from(begins);
-            let is_behind = |byte: &u8| b" \t\r\n,:[]{}\"".contains(byte);
-            return Some(from + bytes[from..].iter().position(is_behind)?);
+            let from = usize::from(is_first);
+            let is_delimiter = |byte: &u8| b" \t\r\n,:[]{}\"".contains(byte);
+            return Some(from + bytes[from..].iter().position(is_delimiter)?);
         }
         for (index, byte) in bytes.iter().enumerate() {
             match byte {

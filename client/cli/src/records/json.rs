@@ -63,13 +63,13 @@ pub(crate) fn bytes_of(raw: &RawValue) -> serde_json::Result<Option<Bytes>> {
     Ok(match json.as_bytes() {
         [b'"', ..] => Some(serde_json::from_str::<String>(json)?.into()),
         [b'n', ..] => None,
-        bytes if bytes.contains(&b'\n') => Some(without_blanks(bytes).into()),
+        bytes if bytes.contains(&b'\n') => Some(minify(bytes).into()),
         bytes => Some(Bytes::copy_from_slice(bytes)),
     })
 }
 
 /// Removes insignificant whitespace, like `jq -c`. Numbers keep their digits.
-fn without_blanks(json: &[u8]) -> Vec<u8> {
+fn minify(json: &[u8]) -> Vec<u8> {
     let (mut in_string, mut is_escaped) = (false, false);
     let is_kept = |byte: &u8| {
         let kept = in_string || !byte.is_ascii_whitespace();

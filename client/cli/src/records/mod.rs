@@ -1,9 +1,9 @@
 //! Conversion between text and records.
 
-pub(crate) mod described;
-mod doubt;
+mod detect;
 pub(crate) mod encoding;
-pub(crate) mod form;
+pub(crate) mod envelope;
+pub(crate) mod format;
 mod input;
 pub(crate) mod json;
 pub(crate) mod parsed;

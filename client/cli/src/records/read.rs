@@ -9,7 +9,7 @@ use headwater_client::{Client, Consumer, ConsumerRecord, Error, Position};
 use jiff::Timestamp;
 
 use crate::failure::{Exit, Failure, Outcome};
-use crate::position::{From, Until};
+use crate::position::{EndPosition, StartPosition};
 
 /// Maximum records buffered to select the newest N across several partitions.
 const LAST_RECORDS_MAX: u64 = 100_000;
@@ -23,17 +23,17 @@ pub(crate) struct ReadPlan {
     pub(crate) topics: Vec<String>,
     /// Only these partitions; empty means all.
     pub(crate) partitions: Vec<u32>,
-    pub(crate) from: From,
-    pub(crate) until: Option<Until>,
+    pub(crate) from: StartPosition,
+    pub(crate) until: Option<EndPosition>,
     /// Wait for new records.
     pub(crate) follow: bool,
 }
 
 impl ReadPlan {
     /// The end time of a following read, in milliseconds since the epoch. It may be in the past.
-    fn awaited_ms(&self) -> Option<i64> {
+    fn follow_until_ms(&self) -> Option<i64> {
         match self.until {
-            Some(Until::Time(until_ms)) if self.follow => Some(until_ms),
+            Some(EndPosition::Time(until_ms)) if self.follow => Some(until_ms),
             _ => None,
         }
     }
@@ -43,7 +43,7 @@ impl ReadPlan {
 pub(crate) trait Sink {
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>>;
     /// Called when no more records are immediately available.
-    fn pause(&mut self) -> Outcome;
+    fn flush(&mut self) -> Outcome;
 }
 
 /// The offsets to read from one partition. `end` is exclusive, or `u64::MAX` if unbounded.
@@ -71,12 +71,12 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
             true => (0..u32::try_from(topic.partitions).unwrap_or(0)).collect(),
             false => plan.partitions.iter().copied().collect::<BTreeSet<_>>(),
         };
-        let ask = Asking {
+        let resolver = OffsetResolver {
             client,
             topic: &topic.name,
             partitions: partitions.into_iter().collect(),
         };
-        ranges.extend(ask.ranges(plan).await?);
+        ranges.extend(resolver.ranges(plan).await?);
         topics.push(topic.name);
     }
     // Records carry their topic's full name.
@@ -85,7 +85,7 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
         ..plan.clone()
     };
     let merged = match plan.from {
-        From::Last(count) if ranges.len() > 1 => Some(count),
+        StartPosition::Last(count) if ranges.len() > 1 => Some(count),
         _ => None,
     };
     let Some(count) = merged else {
@@ -98,7 +98,7 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
         .for_each(|range| range.end = range.end.min(range.high_watermark));
     rest.iter_mut()
         .for_each(|range| range.start = range.start.max(range.high_watermark));
-    if let ControlFlow::Break(()) = show_last(client, plan, newest, count, sink).await? {
+    if let ControlFlow::Break(()) = read_newest(client, plan, newest, count, sink).await? {
         return Ok(());
     }
     match plan.follow {
@@ -114,22 +114,22 @@ async fn read_ranges(
     mut ranges: Vec<Range>,
     sink: &mut impl Sink,
 ) -> Outcome {
-    let Some(until_ms) = plan.awaited_ms() else {
+    let Some(until_ms) = plan.follow_until_ms() else {
         return stream(client, plan, &mut ranges, sink).await;
     };
     tokio::select! {
         biased;
-        () = clock_shows(until_ms) => {}
+        () = sleep_until_wall_clock(until_ms) => {}
         outcome = stream(client, plan, &mut ranges, sink) => return outcome,
     }
     // Records from just before the end time may not have been read yet.
     for ranges in ranges.chunk_by_mut(|a, b| a.topic == b.topic) {
-        let ask = Asking {
+        let resolver = OffsetResolver {
             client,
             topic: &ranges[0].topic,
             partitions: ranges.iter().map(|range| range.partition).collect(),
         };
-        let ends = ask.offsets(Position::Timestamp(until_ms)).await?;
+        let ends = resolver.offsets(Position::Timestamp(until_ms)).await?;
         for (range, end) in ranges.iter_mut().zip(ends) {
             range.end = range.end.min(end);
         }
@@ -143,7 +143,7 @@ async fn read_ranges(
 
 /// Sleeps until a wall-clock time. Rechecks every minute, because the machine may be suspended or
 /// its clock changed.
-async fn clock_shows(time_ms: i64) {
+async fn sleep_until_wall_clock(time_ms: i64) {
     while let Ok(left_ms) = u64::try_from(time_ms - Timestamp::now().as_millisecond())
         && left_ms > 0
     {
@@ -151,7 +151,7 @@ async fn clock_shows(time_ms: i64) {
     }
 }
 
-async fn show_last(
+async fn read_newest(
     client: &Client,
     plan: &ReadPlan,
     mut ranges: Vec<Range>,
@@ -167,33 +167,33 @@ async fn show_last(
         ))
         .fix("read one partition with -p, or give a time with --from @-1h"));
     }
-    let mut gathered = Gathered::default();
+    let mut buffered = RecordBuffer::default();
     let bounded = ReadPlan {
         follow: false,
         ..plan.clone()
     };
-    stream(client, &bounded, &mut ranges, &mut gathered).await?;
-    for record in gathered.newest(count as usize) {
+    stream(client, &bounded, &mut ranges, &mut buffered).await?;
+    for record in buffered.newest(count as usize) {
         if let ControlFlow::Break(()) = sink.record(&record)? {
             return Ok(ControlFlow::Break(()));
         }
     }
-    sink.pause()?;
+    sink.flush()?;
     Ok(ControlFlow::Continue(()))
 }
 
 /// Buffered records by partition, in offset order.
 #[derive(Default)]
-struct Gathered {
+struct RecordBuffer {
     partitions: HashMap<(std::sync::Arc<str>, u32), VecDeque<ConsumerRecord>>,
     bytes: usize,
 }
 
-impl Gathered {
+impl RecordBuffer {
     /// The newest `count` by timestamp, keeping the order within each partition.
     fn newest(self, count: usize) -> Vec<ConsumerRecord> {
         let mut queues: Vec<_> = self.partitions.into_values().collect();
-        queues.sort_by(|a, b| place(a.back()).cmp(&place(b.back())));
+        queues.sort_by(|a, b| partition_key(a.back()).cmp(&partition_key(b.back())));
         let mut newest = Vec::new();
         while newest.len() < count {
             let latest = queues
@@ -209,11 +209,11 @@ impl Gathered {
     }
 }
 
-fn place(record: Option<&ConsumerRecord>) -> Option<(&str, u32)> {
+fn partition_key(record: Option<&ConsumerRecord>) -> Option<(&str, u32)> {
     record.map(|record| (&*record.topic, record.partition))
 }
 
-impl Sink for Gathered {
+impl Sink for RecordBuffer {
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>> {
         let size = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
         self.bytes += size(&record.key) + size(&record.value);
@@ -234,7 +234,7 @@ impl Sink for Gathered {
         Ok(ControlFlow::Continue(()))
     }
 
-    fn pause(&mut self) -> Outcome {
+    fn flush(&mut self) -> Outcome {
         Ok(())
     }
 }
@@ -247,9 +247,9 @@ async fn stream(
     sink: &mut impl Sink,
 ) -> Outcome {
     let failed = |error: Error| failure(plan, &error);
-    let until_ms = plan.awaited_ms().unwrap_or(i64::MAX);
+    let until_ms = plan.follow_until_ms().unwrap_or(i64::MAX);
     let mut open = 0;
-    let mut places = HashMap::new();
+    let mut indexes = HashMap::new();
     let mut builder = client.consumer().until_latest(!plan.follow);
     if plan.follow && plan.partitions.is_empty() && plan.until.is_none() {
         // Subscribe to whole topics, so that partitions added later are read too.
@@ -257,16 +257,16 @@ async fn stream(
             builder = builder.topic(topic, Position::Earliest);
         }
     }
-    for (place, range) in ranges.iter().enumerate() {
+    for (index, range) in ranges.iter().enumerate() {
         if range.start < range.end {
             open += 1;
             let start = Position::Offset(range.start);
             builder = builder.partition(&range.topic, range.partition, start);
         }
-        places.insert((range.topic.clone(), range.partition), place);
+        indexes.insert((range.topic.clone(), range.partition), index);
     }
     if open == 0 {
-        return sink.pause();
+        return sink.flush();
     }
     let mut consumer: Consumer = builder.build().await.map_err(failed)?;
     loop {
@@ -276,14 +276,14 @@ async fn stream(
         let batch = match futures::poll!(&mut next) {
             std::task::Poll::Ready(batch) => batch,
             std::task::Poll::Pending => {
-                sink.pause()?;
+                sink.flush()?;
                 next.await
             }
         };
         let Some(batch) = batch.map_err(failed)? else {
             break;
         };
-        let place = places.get(&(batch.topic.to_string(), batch.partition));
+        let index = indexes.get(&(batch.topic.to_string(), batch.partition));
         // A partition that was added since the start has no end.
         let mut added = Range {
             topic: String::new(),
@@ -292,7 +292,7 @@ async fn stream(
             end: u64::MAX,
             high_watermark: 0,
         };
-        let range = place.map_or(&mut added, |place| &mut ranges[*place]);
+        let range = index.map_or(&mut added, |index| &mut ranges[*index]);
         let was_open = range.start < range.end;
         for record in &batch.records {
             if record.timestamp_ms >= until_ms {
@@ -302,7 +302,7 @@ async fn stream(
                 break;
             }
             if let ControlFlow::Break(()) = sink.record(record)? {
-                return sink.pause();
+                return sink.flush();
             }
             range.start = record.offset + 1;
         }
@@ -314,38 +314,38 @@ async fn stream(
             }
         }
     }
-    sink.pause()
+    sink.flush()
 }
 
 /// Resolves positions to offsets.
-struct Asking<'a> {
+struct OffsetResolver<'a> {
     client: &'a Client,
     topic: &'a str,
     partitions: Vec<u32>,
 }
 
-impl Asking<'_> {
+impl OffsetResolver<'_> {
     /// Resolves the range to read from each partition.
     async fn ranges(&self, plan: &ReadPlan) -> Outcome<Vec<Range>> {
         let earliest = self.offsets(Position::Earliest).await?;
         let latest = self.offsets(Position::Latest).await?;
         let starts = match plan.from {
-            From::Begin => earliest.clone(),
-            From::End => latest.clone(),
-            From::Offset(offset) => self.clamp(offset, &earliest, &latest)?,
+            StartPosition::Begin => earliest.clone(),
+            StartPosition::End => latest.clone(),
+            StartPosition::Offset(offset) => self.clamp(offset, &earliest, &latest)?,
             other => self.offsets(other.position()).await?,
         };
         let ends = match plan.until {
             None if plan.follow => vec![u64::MAX; self.partitions.len()],
             // The end offset is resolved once that time is reached.
-            Some(Until::Time(until_ms))
+            Some(EndPosition::Time(until_ms))
                 if plan.follow && until_ms > Timestamp::now().as_millisecond() =>
             {
                 vec![u64::MAX; self.partitions.len()]
             }
-            None | Some(Until::End) => latest.clone(),
-            Some(Until::Offset(offset)) => vec![offset; self.partitions.len()],
-            Some(Until::Time(timestamp_ms)) => {
+            None | Some(EndPosition::End) => latest.clone(),
+            Some(EndPosition::Offset(offset)) => vec![offset; self.partitions.len()],
+            Some(EndPosition::Time(timestamp_ms)) => {
                 self.offsets(Position::Timestamp(timestamp_ms)).await?
             }
         };
@@ -368,18 +368,14 @@ impl Asking<'_> {
     }
 
     async fn offsets(&self, position: Position) -> Outcome<Vec<u64>> {
-        let questions: Vec<_> = self.partitions.iter().map(|p| (*p, position)).collect();
-        let answers = self
-            .client
-            .admin()
-            .list_offsets(self.topic, &questions)
-            .await;
-        let answers = answers.map_err(|error| self.failed(&error))?;
-        let offset = |answer: PartitionOffset| match answer.error {
+        let queries: Vec<_> = self.partitions.iter().map(|p| (*p, position)).collect();
+        let responses = self.client.admin().list_offsets(self.topic, &queries).await;
+        let responses = responses.map_err(|error| self.failed(&error))?;
+        let offset = |response: PartitionOffset| match response.error {
             Some(error) => Err(self.failed(&Error::from(error))),
-            None => Ok(u64::try_from(answer.offset).unwrap_or(0)),
+            None => Ok(u64::try_from(response.offset).unwrap_or(0)),
         };
-        answers.into_iter().map(offset).collect()
+        responses.into_iter().map(offset).collect()
     }
 
     /// Clamps an offset to each partition's range, because partitions rarely hold the same offsets.
@@ -421,7 +417,7 @@ mod tests {
 
     #[test]
     fn the_newest_are_chosen_by_time_and_keep_each_partitions_order() {
-        let mut gathered = Gathered::default();
+        let mut buffered = RecordBuffer::default();
         // Timestamps in partition 0 go backwards once. Its order is still kept.
         let records = [
             (0, 0, 10),
@@ -441,10 +437,10 @@ mod tests {
                 value: None,
                 headers: Vec::new(),
             };
-            assert!(gathered.record(&record).unwrap().is_continue());
+            assert!(buffered.record(&record).unwrap().is_continue());
         }
-        let newest = gathered.newest(4);
-        let places: Vec<_> = newest.iter().map(|r| (r.partition, r.offset)).collect();
-        assert_eq!(places, [(1, 0), (0, 1), (0, 2), (1, 1)]);
+        let newest = buffered.newest(4);
+        let positions: Vec<_> = newest.iter().map(|r| (r.partition, r.offset)).collect();
+        assert_eq!(positions, [(1, 0), (0, 1), (0, 2), (1, 1)]);
     }
 }

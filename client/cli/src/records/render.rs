@@ -8,8 +8,8 @@ use jiff::tz::TimeZone;
 
 use super::json::{push_headers, push_string, push_text, push_value};
 use super::template::Template;
-use crate::moment::show_in;
-use crate::talk::Paint;
+use crate::timestamp::format_in_zone;
+use crate::ui::Paint;
 
 /// Output format of a record.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,7 +52,7 @@ pub(crate) struct Renderer {
     paint: Paint,
     zone: TimeZone,
     /// Whether each line includes the topic name.
-    topics: bool,
+    show_topic: bool,
     /// Printed for a null key or value in text and templates.
     null_marker: String,
 }
@@ -62,14 +62,14 @@ impl Renderer {
     pub(crate) fn new(
         format: RecordFormat,
         paint: Paint,
-        topics: bool,
+        show_topic: bool,
         null_marker: String,
     ) -> Renderer {
         Renderer {
             format,
             paint,
             zone: crate::zone::local(),
-            topics,
+            show_topic,
             null_marker,
         }
     }
@@ -99,12 +99,12 @@ impl Renderer {
     }
 
     fn pretty(&self, out: &mut Vec<u8>, record: &ConsumerRecord) {
-        let (paint, mut place) = (
+        let (paint, mut position) = (
             self.paint,
             format!("{}/{}", record.partition, record.offset),
         );
-        if self.topics {
-            place = format!("{}/{place}", record.topic);
+        if self.show_topic {
+            position = format!("{}/{position}", record.topic);
         }
         let key = record
             .key
@@ -114,8 +114,8 @@ impl Renderer {
             out,
             format_args!(
                 "{}  {}  {}  ",
-                paint.dim(show_in(record.timestamp_ms, &self.zone)),
-                paint.dim(format_args!("{place:>7}")),
+                paint.dim(format_in_zone(record.timestamp_ms, &self.zone)),
+                paint.dim(format_args!("{position:>7}")),
                 paint.cyan(format_args!("{key:<8}")),
             ),
         );
@@ -170,7 +170,7 @@ mod tests {
     use headwater_client::Header;
 
     use super::*;
-    use crate::records::described::Described;
+    use crate::records::envelope::Envelope;
 
     fn record(key: Option<&[u8]>, value: Option<&[u8]>) -> ConsumerRecord {
         ConsumerRecord {
@@ -213,13 +213,13 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_is_not_steered_by_a_value() {
+    fn control_characters_in_values_are_escaped() {
         let line = render("pretty", &record(None, Some(b"\x1b[2Jgone")));
         assert!(line.ends_with("\\u{1b}[2Jgone\n"), "{line:?}");
     }
 
     #[test]
-    fn exported_lines_give_the_same_bytes_when_read_again() {
+    fn exported_lines_round_trip_byte_for_byte() {
         let values: [Option<&[u8]>; 12] = [
             None,
             Some(b""),
@@ -244,7 +244,7 @@ mod tests {
                 for format in ["json", "ndjson"] {
                     let line = render(format, &record);
                     assert_eq!(line.matches('\n').count(), 1, "{line:?}");
-                    let Described(read) = serde_json::from_str(&line).unwrap();
+                    let Envelope(read) = serde_json::from_str(&line).unwrap();
                     assert_eq!(
                         (&read.key, &read.value),
                         (&record.key, &record.value),
@@ -258,10 +258,10 @@ mod tests {
     }
 
     #[test]
-    fn the_sample_comes_out_byte_for_byte_as_it_went_in() {
+    fn sample_round_trips_byte_for_byte() {
         let sample = include_str!("../../../../examples/data/flights-2013-01-01.ndjson");
         for line in sample.lines() {
-            let Described(read) = serde_json::from_str(line).unwrap();
+            let Envelope(read) = serde_json::from_str(line).unwrap();
             let mut record = record(read.key.as_deref(), read.value.as_deref());
             record.timestamp_ms = read.timestamp_ms.unwrap();
             assert_eq!(render("ndjson", &record).trim_end(), line);

@@ -5,14 +5,14 @@ use std::path::Path;
 
 use tokio::sync::mpsc;
 
-use super::encoding::{Charset, Decoded};
-use super::form::Form;
-pub(crate) use super::input::Handover;
-use super::input::{Fault, Input, Outbox};
+use super::encoding::{Charset, DecodingReader};
+use super::format::InputLayout;
+pub(crate) use super::input::Chunk;
+use super::input::{Input, InputError, Outbox};
 use crate::failure::{Exit, Failure, Outcome};
 
 /// Capacity of the channel to the sender, in chunks.
-const HANDOVERS_MAX: usize = 4;
+const CHUNKS_MAX: usize = 4;
 
 pub(crate) struct Source {
     reader: Box<dyn Read + Send>,
@@ -24,10 +24,10 @@ pub(crate) struct Source {
 
 /// Options for reading a source.
 #[derive(Clone, Debug)]
-pub(crate) struct Reading {
-    pub(crate) form: Form,
+pub(crate) struct ReadOptions {
+    pub(crate) layout: InputLayout,
     /// Whether the format was inferred rather than specified.
-    pub(crate) is_guess: bool,
+    pub(crate) is_inferred: bool,
     pub(crate) charset: Charset,
     /// Number of records to skip at the start.
     pub(crate) skip: u64,
@@ -35,16 +35,16 @@ pub(crate) struct Reading {
     pub(crate) max: u64,
 }
 
-impl Reading {
+impl ReadOptions {
     /// Options that read all records in this format.
-    pub(crate) fn all(form: Form) -> Reading {
-        let charset = match form {
-            Form::Ndjson | Form::Json => Charset::Json,
-            Form::Text { .. } | Form::Raw => Charset::Any,
+    pub(crate) fn all(layout: InputLayout) -> ReadOptions {
+        let charset = match layout {
+            InputLayout::Ndjson | InputLayout::Json => Charset::Json,
+            InputLayout::Text { .. } | InputLayout::Raw => Charset::Any,
         };
-        Reading {
-            form,
-            is_guess: false,
+        ReadOptions {
+            layout,
+            is_inferred: false,
             charset,
             skip: 0,
             max: u64::MAX,
@@ -102,27 +102,31 @@ impl Source {
 
     /// Starts reading on a dedicated thread, because a terminal or pipe may block forever. Records
     /// arrive in order, and the first failure ends the stream.
-    pub(crate) fn start(self, reading: Reading) -> mpsc::Receiver<Outcome<Handover>> {
-        let (sender, receiver) = mpsc::channel(HANDOVERS_MAX);
+    pub(crate) fn start(self, options: ReadOptions) -> mpsc::Receiver<Outcome<Chunk>> {
+        let (sender, receiver) = mpsc::channel(CHUNKS_MAX);
         std::thread::spawn(move || {
-            let mut outbox = Outbox::new(sender, reading.skip, reading.max);
-            let read = read(self.reader, &reading, &mut outbox);
-            outbox.end(read.map_err(|fault| fault.failure(&self.name)));
+            let mut outbox = Outbox::new(sender, options.skip, options.max);
+            let read = read(self.reader, &options, &mut outbox);
+            outbox.finish(read.map_err(|error| error.into_failure(&self.name)));
         });
         receiver
     }
 }
 
-fn read(reader: Box<dyn Read + Send>, reading: &Reading, outbox: &mut Outbox) -> Result<(), Fault> {
-    let text: Box<dyn Read + Send> = match reading.form {
-        Form::Raw => reader,
+fn read(
+    reader: Box<dyn Read + Send>,
+    options: &ReadOptions,
+    outbox: &mut Outbox,
+) -> Result<(), InputError> {
+    let text: Box<dyn Read + Send> = match options.layout {
+        InputLayout::Raw => reader,
         _ => {
-            let decoded = Decoded::new(reader, reading.charset);
-            Box::new(decoded.map_err(|error| Fault::io(1, &error))?)
+            let decoded = DecodingReader::new(reader, options.charset);
+            Box::new(decoded.map_err(|error| InputError::io(1, &error))?)
         }
     };
     let mut input = Input::new(text, outbox);
-    reading.form.read(&mut input, reading.is_guess)
+    options.layout.read(&mut input, options.is_inferred)
 }
 
 #[cfg(test)]
@@ -134,21 +138,21 @@ pub(super) mod tests {
 
     /// The result of reading an input.
     #[derive(Debug, Default)]
-    pub(in crate::records) struct Got {
+    pub(in crate::records) struct ReadResult {
         pub(in crate::records) records: Vec<ParsedRecord>,
         pub(in crate::records) notes: Vec<String>,
         pub(in crate::records) bytes: u64,
         pub(in crate::records) failure: Option<Failure>,
     }
 
-    impl Got {
+    impl ReadResult {
         /// The values, null as `-`.
         pub(in crate::records) fn values(&self) -> Vec<&str> {
             self.records.iter().map(text_of).collect()
         }
 
         /// The failure's full message.
-        pub(in crate::records) fn failed(&self) -> String {
+        pub(in crate::records) fn failure_message(&self) -> String {
             self.failure
                 .as_ref()
                 .map(Failure::to_string)
@@ -164,26 +168,26 @@ pub(super) mod tests {
     }
 
     /// Reads a complete input.
-    pub(in crate::records) fn read_all(reading: Reading, input: &[u8]) -> Got {
-        read_in_pieces(reading, input, &[])
+    pub(in crate::records) fn read_all(options: ReadOptions, input: &[u8]) -> ReadResult {
+        read_in_pieces(options, input, &[])
     }
 
     /// Reads an input that arrives in two parts.
-    fn read_in_pieces(reading: Reading, first: &[u8], second: &[u8]) -> Got {
+    fn read_in_pieces(options: ReadOptions, first: &[u8], second: &[u8]) -> ReadResult {
         let pieces = Cursor::new(first.to_vec()).chain(Cursor::new(second.to_vec()));
         let source = Source {
             reader: Box::new(pieces),
             name: "in".to_owned(),
             size_bytes: None,
         };
-        let (mut got, mut receiver) = (Got::default(), source.start(reading));
-        while let Some(handover) = receiver.blocking_recv() {
+        let (mut got, mut receiver) = (ReadResult::default(), source.start(options));
+        while let Some(chunk) = receiver.blocking_recv() {
             assert!(got.failure.is_none(), "a failure must be the last item");
-            match handover {
-                Ok(handover) => {
-                    got.records.extend(handover.records);
-                    got.notes.extend(handover.notes);
-                    got.bytes += handover.bytes;
+            match chunk {
+                Ok(chunk) => {
+                    got.records.extend(chunk.records);
+                    got.notes.extend(chunk.notes);
+                    got.bytes += chunk.bytes;
                 }
                 Err(failure) => got.failure = Some(failure),
             }
@@ -192,23 +196,27 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn records_at_the_start_are_left_out_and_no_more_than_wanted_are_read() {
+    fn skip_and_max_limit_the_records_read() {
         let input = b"{\"value\":1}\n{\"value\":2}\n{\"value\":3}\nbroken\n";
-        let reading = |skip, max| Reading {
+        let options = |skip, max| ReadOptions {
             skip,
             max,
-            ..Reading::all(Form::Ndjson)
+            ..ReadOptions::all(InputLayout::Ndjson)
         };
-        let got = read_all(reading(1, 2), input);
+        let got = read_all(options(1, 2), input);
         assert_eq!(
             (got.values(), got.failure.is_none()),
             (vec!["2", "3"], true)
         );
-        let got = read_all(reading(2, u64::MAX), input);
+        let got = read_all(options(2, u64::MAX), input);
         assert_eq!(got.values(), ["3"]);
-        assert!(got.failed().contains("line 4 of in"), "{}", got.failed());
-        assert!(read_all(reading(9, 0), b"").records.is_empty());
-        assert_eq!(read_all(reading(0, u64::MAX), &input[..11]).bytes, 11);
+        assert!(
+            got.failure_message().contains("line 4 of in"),
+            "{}",
+            got.failure_message()
+        );
+        assert!(read_all(options(9, 0), b"").records.is_empty());
+        assert_eq!(read_all(options(0, u64::MAX), &input[..11]).bytes, 11);
     }
 
     #[test]
@@ -217,9 +225,9 @@ pub(super) mod tests {
                      {\"value\":-1e+2}\n";
         for pause in 0..input.len() {
             let (first, second) = input.as_bytes().split_at(pause);
-            let got = read_in_pieces(Reading::all(Form::Ndjson), first, second);
+            let got = read_in_pieces(ReadOptions::all(InputLayout::Ndjson), first, second);
             let values = [r#"{"a":-7,"b":[-1.5e-3,true,null]}"#, "-1e+2"];
-            assert!(got.failure.is_none(), "{pause}: {}", got.failed());
+            assert!(got.failure.is_none(), "{pause}: {}", got.failure_message());
             assert_eq!(got.values(), values, "{pause}");
         }
     }

@@ -5,7 +5,7 @@ use std::str::FromStr;
 use headwater_client::ConsumerRecord;
 
 use super::json;
-use crate::moment::show_utc;
+use crate::timestamp::format_utc;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Template {
@@ -41,7 +41,7 @@ impl Template {
                 Part::Offset => out.extend_from_slice(record.offset.to_string().as_bytes()),
                 Part::Key => out.extend_from_slice(record.key.as_deref().unwrap_or(null)),
                 Part::Value => out.extend_from_slice(record.value.as_deref().unwrap_or(null)),
-                Part::Time => out.extend_from_slice(show_utc(record.timestamp_ms).as_bytes()),
+                Part::Time => out.extend_from_slice(format_utc(record.timestamp_ms).as_bytes()),
                 Part::TimestampMs => {
                     out.extend_from_slice(record.timestamp_ms.to_string().as_bytes());
                 }
@@ -205,14 +205,14 @@ mod tests {
     }
 
     #[test]
-    fn escapes_and_braces_stand_for_themselves() {
+    fn escapes_and_doubled_braces_are_expanded() {
         assert_eq!(render(r"a\tb\\{{}}"), "a\tb\\{}\n");
         assert_eq!(render(r"{key}\n"), "k\n");
         assert_eq!(render(r"{key}\0"), "k\0");
     }
 
     #[test]
-    fn faults_say_what_there_is() {
+    fn errors_list_the_valid_fields() {
         assert!("{kye}".parse::<Template>().unwrap_err().contains("{key}"));
         assert!(
             "{key"

@@ -2,44 +2,46 @@
 
 use bytes::Bytes;
 
-use super::doubt::{note_described, refuse_document};
-use super::input::{Fault, Input};
+use super::detect::{reject_document, warn_if_envelope};
+use super::input::{Input, InputError};
 use super::parsed::ParsedRecord;
 
 /// The layout of a line: a value, or a key and a value if there is a separator.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Lines {
+pub(crate) struct LineFormat {
     /// Separates key and value. Never empty.
     pub(crate) key_separator: Option<String>,
     /// Text that represents a null key or value.
     pub(crate) null_marker: Option<String>,
 }
 
-impl Lines {
+impl LineFormat {
     /// Reads all lines. `is_inferred` is set if the user did not specify the text format.
-    pub(super) fn read(&self, input: &mut Input<'_>, is_guess: bool) -> Result<(), Fault> {
+    pub(super) fn read(&self, input: &mut Input<'_>, is_inferred: bool) -> Result<(), InputError> {
         let (mut text, mut line) = (Vec::new(), 0);
-        let (mut returns, mut is_plain) = (false, true);
-        while input.line(&mut text)? {
+        let (mut has_carriage_returns, mut is_plain) = (false, true);
+        while input.next_line(&mut text)? {
             line += 1;
-            if line == 1 && is_guess {
-                refuse_document(&text)?;
-                note_described(&text, input);
+            if line == 1 && is_inferred {
+                reject_document(&text)?;
+                warn_if_envelope(&text, input);
             }
-            returns = line == 1 && text.contains(&b'\r');
-            if is_plain && let Some((what, encoding)) = oddity(&text) {
+            has_carriage_returns = line == 1 && text.contains(&b'\r');
+            if is_plain && let Some((what, encoding)) = encoding_hint(&text) {
                 is_plain = false;
                 input.note(&format!(
                     "line {line} {what}, and is stored as it is; if it is text, name its encoding, \
                      such as --encoding {encoding}"
                 ));
             }
-            let record = self.record(&text).map_err(|why| self.fault(line, why))?;
+            let record = self
+                .parse_line(&text)
+                .map_err(|why| self.input_error(line, why))?;
             if let Some(record) = record {
                 input.push(ParsedRecord { line, ..record });
             }
         }
-        if returns && input.place().line == 1 {
+        if has_carriage_returns && input.position().line == 1 {
             input.note(
                 "the input has carriage returns and no line feeds, so it is one record; \
                  tr '\\r' '\\n' makes lines of it",
@@ -49,12 +51,12 @@ impl Lines {
     }
 
     /// Parses a line. With a separator, a blank line gives `None`.
-    fn record(&self, line: &[u8]) -> Result<Option<ParsedRecord>, String> {
+    fn parse_line(&self, line: &[u8]) -> Result<Option<ParsedRecord>, String> {
         let (key, value) = match &self.key_separator {
             None => (None, line),
             Some(separator) => {
-                let mut places = line.windows(separator.len());
-                match places.position(|place| place == separator.as_bytes()) {
+                let mut windows = line.windows(separator.len());
+                match windows.position(|window| window == separator.as_bytes()) {
                     Some(at) => (Some(&line[..at]), &line[at + separator.len()..]),
                     None if line.trim_ascii().is_empty() => return Ok(None),
                     None => return Err(format!("there is no key separator {separator:?} in it")),
@@ -70,13 +72,13 @@ impl Lines {
         }))
     }
 
-    fn fault(&self, line: u64, why: String) -> Fault {
+    fn input_error(&self, line: u64, why: String) -> InputError {
         let separator = self.key_separator.as_deref().unwrap_or_default();
         let fix = format!(
             "a line looks like key{}value; send lines without keys by leaving --key-separator out",
             separator.escape_debug()
         );
-        Fault {
+        InputError {
             line,
             why,
             fix: Some(fix),
@@ -85,7 +87,7 @@ impl Lines {
 }
 
 /// Checks for bytes that suggest another encoding. Returns a description and that encoding.
-fn oddity(line: &[u8]) -> Option<(&'static str, &'static str)> {
+fn encoding_hint(line: &[u8]) -> Option<(&'static str, &'static str)> {
     if line.contains(&0) {
         return Some(("has zero bytes", "utf-16le"));
     }
@@ -96,24 +98,24 @@ fn oddity(line: &[u8]) -> Option<(&'static str, &'static str)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::records::form::Form;
-    use crate::records::source::Reading;
-    use crate::records::source::tests::{Got, read_all};
+    use crate::records::format::InputLayout;
+    use crate::records::source::ReadOptions;
+    use crate::records::source::tests::{ReadResult, read_all};
 
-    fn read(lines: Lines, input: &[u8]) -> Got {
-        read_all(Reading::all(Form::Text(lines)), input)
+    fn read(lines: LineFormat, input: &[u8]) -> ReadResult {
+        read_all(ReadOptions::all(InputLayout::Text(lines)), input)
     }
 
-    fn separated(separator: &str) -> Lines {
-        Lines {
+    fn separated(separator: &str) -> LineFormat {
+        LineFormat {
             key_separator: Some(separator.to_owned()),
-            ..Lines::default()
+            ..LineFormat::default()
         }
     }
 
     #[test]
     fn a_line_ends_with_or_without_a_carriage_return_and_blank_ones_count() {
-        let plain = Lines::default;
+        let plain = LineFormat::default;
         let cases: [(&[u8], &[&str]); 7] = [
             (b"a\r\nb\n", &["a", "b"]),
             (b"a\n\n \nb", &["a", "", " ", "b"]),
@@ -134,12 +136,12 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_are_not_utf_8_stay_and_are_told_of_once() {
-        let got = read(Lines::default(), b"a\nZ\xfcrich\nK\xf6ln\n");
+    fn invalid_utf_8_is_kept_and_noted_once() {
+        let got = read(LineFormat::default(), b"a\nZ\xfcrich\nK\xf6ln\n");
         assert_eq!(got.records[1].value.as_deref(), Some(&b"Z\xfcrich"[..]));
         assert_eq!(got.notes.len(), 1);
         assert!(got.notes[0].starts_with("line 2 is not UTF-8"));
-        let utf16 = read(Lines::default(), b"a\0\n\0b\0\n\0");
+        let utf16 = read(LineFormat::default(), b"a\0\n\0b\0\n\0");
         assert_eq!(utf16.values(), ["a\0", "\0b\0", "\0"]);
         assert_eq!(utf16.notes.len(), 1);
         assert!(utf16.notes[0].contains("--encoding utf-16le"));
@@ -151,13 +153,13 @@ mod tests {
         assert_eq!(got.values(), ["v::w", ""]);
         assert_eq!(got.records[0].key.as_deref(), Some(&b"k"[..]));
         assert_eq!(got.records[1].key.as_deref(), Some(&b""[..]));
-        let failed = got.failed();
+        let failed = got.failure_message();
         assert!(failed.contains("line 5 of in") && failed.contains("no key separator"));
     }
 
     #[test]
-    fn a_marker_stands_for_no_key_or_no_value() {
-        let lines = |marker: Option<&str>| Lines {
+    fn null_marker_becomes_a_null_key_or_value() {
+        let lines = |marker: Option<&str>| LineFormat {
             null_marker: marker.map(str::to_owned),
             ..separated(":")
         };
@@ -170,14 +172,14 @@ mod tests {
     }
 
     #[test]
-    fn a_document_is_not_torn_into_lines_unless_that_is_asked_for() {
+    fn document_is_split_into_lines_only_on_request() {
         let guess = |input| {
-            let reading = Reading::all(Form::Text(Lines::default()));
-            let is_guess = true;
+            let options = ReadOptions::all(InputLayout::Text(LineFormat::default()));
+            let is_inferred = true;
             read_all(
-                Reading {
-                    is_guess,
-                    ..reading
+                ReadOptions {
+                    is_inferred,
+                    ..options
                 },
                 input,
             )
@@ -189,15 +191,19 @@ mod tests {
         ];
         for (input, fix) in cases {
             let got = guess(input);
-            assert!(got.failed().contains(fix), "{}", got.failed());
+            assert!(
+                got.failure_message().contains(fix),
+                "{}",
+                got.failure_message()
+            );
             assert!(got.records.is_empty());
-            assert!(!read(Lines::default(), input).records.is_empty());
+            assert!(!read(LineFormat::default(), input).records.is_empty());
         }
         let exported = b"{\"timestamp_ms\":1357035300000,\"key\":null,\"value\":1}\n";
         let got = guess(exported);
         assert_eq!(got.records.len(), 1);
         assert!(got.notes[0].contains("--format ndjson"));
-        let own = guess(b"{\"timestamp\":\"2013-01-01\",\"value\":1}\n");
-        assert!(own.notes.is_empty());
+        let unrelated = guess(b"{\"timestamp\":\"2013-01-01\",\"value\":1}\n");
+        assert!(unrelated.notes.is_empty());
     }
 }

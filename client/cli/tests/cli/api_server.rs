@@ -19,25 +19,27 @@ use crate::support::{Run, finish, program};
 type Objects = dyn Fn(&str) -> Option<Value> + Send + Sync;
 
 /// The mock server, and a kubeconfig that points to it.
-pub(crate) struct Api {
+pub(crate) struct MockApiServer {
     dir: tempfile::TempDir,
     state: Arc<State>,
 }
 
 struct State {
     objects: Box<Objects>,
-    asked: Mutex<Vec<String>>,
+    requests: Mutex<Vec<String>>,
     /// The backend address of each `POD:PORT`.
     backends: Mutex<HashMap<String, SocketAddr>>,
     tunnels: Mutex<Vec<TcpStream>>,
 }
 
-impl Api {
+impl MockApiServer {
     /// Starts a server that runs until the test process exits.
-    pub(crate) fn start(objects: impl Fn(&str) -> Option<Value> + Send + Sync + 'static) -> Api {
+    pub(crate) fn start(
+        objects: impl Fn(&str) -> Option<Value> + Send + Sync + 'static,
+    ) -> MockApiServer {
         let state = Arc::new(State {
             objects: Box::new(objects),
-            asked: Mutex::default(),
+            requests: Mutex::default(),
             backends: Mutex::default(),
             tunnels: Mutex::default(),
         });
@@ -51,7 +53,7 @@ impl Api {
              users: [{{name: u, user: {{}}}}]\n"
         );
         std::fs::write(dir.path().join("kubeconfig"), kubeconfig).expect("it can be written");
-        Api { dir, state }
+        MockApiServer { dir, state }
     }
 
     pub(crate) fn kubeconfig(&self) -> PathBuf {
@@ -72,8 +74,8 @@ impl Api {
     }
 
     /// Returns every request so far: method, path with query, and body.
-    pub(crate) fn asked(&self) -> Vec<String> {
-        self.state.asked.lock().expect("no panic").clone()
+    pub(crate) fn requests(&self) -> Vec<String> {
+        self.state.requests.lock().expect("no panic").clone()
     }
 
     /// Sets the backend of tunnels to `POD:PORT`. Tunnels to other targets are forbidden.
@@ -83,7 +85,7 @@ impl Api {
     }
 
     /// Closes all tunnels, as when their pod dies.
-    pub(crate) fn cut(&self) {
+    pub(crate) fn close_tunnels(&self) {
         for tunnel in self.state.tunnels.lock().expect("no panic").drain(..) {
             // It may already be closed.
             let _ = tunnel.shutdown(Shutdown::Both);
@@ -111,13 +113,13 @@ impl State {
             let mut words = head.split(' ');
             let (method, target) = (words.next().unwrap_or(""), words.next().unwrap_or(""));
             let path = target.split('?').next().unwrap_or_default();
-            let asked = format!(
+            let request = format!(
                 "{method} {} {}",
                 target.trim_end_matches('?'),
                 String::from_utf8_lossy(&body)
             );
-            let asked = asked.trim().to_owned();
-            self.asked.lock().expect("no panic").push(asked);
+            let request = request.trim().to_owned();
+            self.requests.lock().expect("no panic").push(request);
             if let Some(path) = path.strip_suffix("/portforward") {
                 let pod = path.rsplit('/').next().unwrap_or_default();
                 let (_, port) = target.split_once("ports=").expect("a port");
@@ -155,12 +157,12 @@ impl State {
         };
         let key = header(head, "sec-websocket-key").expect("a websocket");
         let accept = tungstenite::handshake::derive_accept_key(key.as_bytes());
-        let answer = format!(
+        let response = format!(
             "HTTP/1.1 101 Switching Protocols\r\nupgrade: websocket\r\n\
              connection: Upgrade\r\nsec-websocket-protocol: v4.channel.k8s.io\r\n\
              sec-websocket-accept: {accept}\r\n\r\n"
         );
-        client.write_all(answer.as_bytes()).expect("it is open");
+        client.write_all(response.as_bytes()).expect("it is open");
         let mut to_backend = TcpStream::connect(backend).expect("the backend listens");
         let mut from_backend = to_backend.try_clone().expect("a second handle");
         let handle = to_backend.try_clone().expect("a third handle");

@@ -11,7 +11,7 @@ pub(crate) struct Broker {
     child: Child,
     pub(crate) endpoint: String,
     /// The quickstart's output up to the point where it was serving.
-    pub(crate) said: String,
+    pub(crate) startup_output: String,
     dir: tempfile::TempDir,
 }
 
@@ -27,15 +27,17 @@ impl Broker {
             .spawn()
             .expect("the program starts");
         let mut stdout = BufReader::new(child.stdout.take().expect("it is piped"));
-        let mut said = String::new();
+        let mut startup_output = String::new();
         let endpoint = loop {
-            let before = said.len();
+            let before = startup_output.len();
             assert_ne!(
-                stdout.read_line(&mut said).expect("it can be read"),
+                stdout
+                    .read_line(&mut startup_output)
+                    .expect("it can be read"),
                 0,
-                "{said}"
+                "{startup_output}"
             );
-            let line = said[before..].trim_end();
+            let line = startup_output[before..].trim_end();
             if let Some(rest) = line.strip_prefix("Serving on ") {
                 break rest.trim_end_matches(" until Ctrl-C.").to_owned();
             }
@@ -43,7 +45,7 @@ impl Broker {
         Broker {
             child,
             endpoint,
-            said,
+            startup_output,
             dir,
         }
     }

@@ -104,18 +104,18 @@ fn a_cluster_on_one_machine_survives_a_broker_and_stops_with_ctrl_c() {
     cluster
         .run(&[&create[..], &["--replication-factor", "3"]].concat())
         .exits(0);
-    let shown = cluster.run(&["topic", "describe", "t"]).exits(0).stdout;
+    let described = cluster.run(&["topic", "describe", "t"]).exits(0).stdout;
     assert!(
-        shown.contains("REPLICAS") && shown.contains("2,3,1"),
-        "{shown}"
+        described.contains("REPLICAS") && described.contains("2,3,1"),
+        "{described}"
     );
 
     let quorum = cluster.run(&["quorum", "status", "-o", "name"]).exits(0);
     assert_eq!(quorum.stdout, "1\n2\n3\n");
     let drain = ["broker", "drain", "1"];
-    let refused = cluster.run(&drain).exits(2);
+    let rejected = cluster.run(&drain).exits(2);
     let plan = "BROKER   REPLICAS   LEADS\n     1   +0 -0      +0 -2\n";
-    assert!(refused.stdout.contains(plan), "{}", refused.stdout);
+    assert!(rejected.stdout.contains(plan), "{}", rejected.stdout);
     let drained = [&drain[..], &["--yes", "--wait"]].concat();
     cluster.run(&drained).exits(0);
     let brokers = cluster.run(&["cluster", "brokers"]).exits(0).stdout;
@@ -139,10 +139,10 @@ fn a_cluster_on_one_machine_survives_a_broker_and_stops_with_ctrl_c() {
         .args(["-9", &cluster.brokers[0]])
         .status();
     assert!(killed.expect("there is a kill").success());
-    let said = cluster.line();
+    let line = cluster.line();
     assert!(
-        said.contains("broker-1 has ended; the others keep running"),
-        "{said}"
+        line.contains("broker-1 has ended; the others keep running"),
+        "{line}"
     );
     run_with_input(&produce, lines.as_bytes()).exits(0);
     let read = cluster
@@ -157,18 +157,18 @@ fn a_cluster_on_one_machine_survives_a_broker_and_stops_with_ctrl_c() {
 }
 
 #[test]
-fn a_cluster_is_not_started_with_fewer_brokers_than_hold_its_data() {
+fn cluster_does_not_start_with_fewer_brokers_than_its_data_directory_has() {
     let dir = tempfile::tempdir().expect("a directory");
     choose_ports(dir.path(), 3);
     let path = dir.path().to_str().expect("Unicode");
     run(&["cluster", "start", "--brokers", "2", "--data-dir", path])
         .exits(2)
-        .says("has 3 brokers, which hold its data")
-        .says("leave --brokers out");
+        .stderr_contains("has 3 brokers, which hold its data")
+        .stderr_contains("leave --brokers out");
 }
 
 #[test]
-fn the_data_of_one_broker_and_of_several_are_not_taken_for_each_other() {
+fn single_broker_and_cluster_data_directories_are_not_confused() {
     let dir = tempfile::tempdir().expect("a directory");
     choose_ports(dir.path(), 1);
     let path = dir.path().to_str().expect("Unicode");
@@ -181,13 +181,13 @@ fn the_data_of_one_broker_and_of_several_are_not_taken_for_each_other() {
         path,
     ])
     .exits(2)
-    .says("has the data of a cluster of several brokers")
-    .says("headwater cluster start --data-dir");
+    .stderr_contains("has the data of a cluster of several brokers")
+    .stderr_contains("headwater cluster start --data-dir");
     let dir = tempfile::tempdir().expect("a directory");
     std::fs::write(dir.path().join("identity"), "").expect("it can be written");
     let path = dir.path().to_str().expect("Unicode");
     run(&["cluster", "start", "--data-dir", path])
         .exits(2)
-        .says("has the data of a single broker")
-        .says("headwater quickstart --dir");
+        .stderr_contains("has the data of a single broker")
+        .stderr_contains("headwater quickstart --dir");
 }

@@ -64,14 +64,14 @@ fn every_command_runs_or_has_a_reason() {
     let all: Vec<_> = pages("").iter().flat_map(|page| commands(page)).collect();
     let untested: Vec<_> = all
         .iter()
-        .filter(|one| !one.runs() && one.exemption().is_none())
+        .filter(|command| !command.runs() && command.exemption().is_none())
         .collect();
     assert!(
         untested.is_empty(),
         "run these, or add them to NOT_RUN: {untested:#?}"
     );
     for (index, row) in NOT_RUN.iter().enumerate() {
-        let used = all.iter().any(|one| one.exemption() == Some(index));
+        let used = all.iter().any(|command| command.exemption() == Some(index));
         assert!(used, "no command matches {row:?}");
     }
 }
@@ -100,7 +100,7 @@ fn every_subcommand_and_flag_in_the_documents_exists() {
         let inline = text
             .lines()
             .flat_map(|line| line.split('`').skip(1).step_by(2));
-        let all = inline.chain(blocks.iter().map(|one| one.text.as_str()));
+        let all = inline.chain(blocks.iter().map(|command| command.text.as_str()));
         for arguments in all.filter_map(headwater_arguments) {
             // The parser rejects unknown words before it reaches --help.
             let words: Vec<_> = arguments.split_whitespace().chain(["--help"]).collect();
@@ -117,19 +117,19 @@ fn every_subcommand_and_flag_in_the_documents_exists() {
 
 /// A command in a shell block.
 #[derive(Debug)]
-struct Documented {
+struct DocumentedCommand {
     page: String,
     heading: String,
     text: String,
 }
 
-impl Documented {
+impl DocumentedCommand {
     /// The first matching row of [`NOT_RUN`].
     fn exemption(&self) -> Option<usize> {
-        let own = format!("{}#{}", self.page, self.heading);
-        NOT_RUN
-            .iter()
-            .position(|(place, start, _)| own.starts_with(place) && self.text.starts_with(start))
+        let section = format!("{}#{}", self.page, self.heading);
+        NOT_RUN.iter().position(|(section_prefix, start, _)| {
+            section.starts_with(section_prefix) && self.text.starts_with(start)
+        })
     }
 
     fn runs(&self) -> bool {
@@ -149,11 +149,11 @@ fn headwater_arguments(pipeline: &str) -> Option<&str> {
 fn execute(page: &str, endpoint: &str) {
     let commands: Vec<_> = commands(page)
         .into_iter()
-        .filter(Documented::runs)
+        .filter(DocumentedCommand::runs)
         .collect();
     assert!(!commands.is_empty(), "{page} has no commands to run");
     let program = program();
-    let folder = Path::new(program.get_program()).parent().expect("a folder");
+    let directory = Path::new(program.get_program()).parent().expect("a folder");
     let variables = || {
         program
             .get_envs()
@@ -165,7 +165,7 @@ fn execute(page: &str, endpoint: &str) {
                 .args(["-c", &command.text])
                 .env_clear()
                 .envs(variables())
-                .env("PATH", folder)
+                .env("PATH", directory)
                 .env("HEADWATER_ENDPOINT", endpoint)
                 .stdin(Stdio::null()),
         );
@@ -174,10 +174,10 @@ fn execute(page: &str, endpoint: &str) {
 }
 
 /// The commands in a page's shell blocks, without comments.
-fn commands(page: &str) -> Vec<Documented> {
+fn commands(page: &str) -> Vec<DocumentedCommand> {
     let text = read(page).replace("\\\n", "").replace("|\n    ", "| ");
     let (mut heading, mut language) = ("", None);
-    let mut found = Vec::new();
+    let mut commands = Vec::new();
     for line in text.lines().map(str::trim) {
         if let Some(name) = line.strip_prefix("```") {
             language = language.is_none().then_some(name);
@@ -194,32 +194,32 @@ fn commands(page: &str) -> Vec<Documented> {
         };
         let (command, _comment) = command.split_once(" # ").unwrap_or((command, ""));
         if !command.is_empty() {
-            found.push(Documented {
+            commands.push(DocumentedCommand {
                 page: page.to_owned(),
                 heading: heading.to_owned(),
                 text: command.to_owned(),
             });
         }
     }
-    found
+    commands
 }
 
 /// The Markdown files below a directory, which is empty or ends with a slash.
-fn pages(folder: &str) -> Vec<String> {
-    let mut found = Vec::new();
-    for entry in fs::read_dir(Path::new(ROOT).join(folder)).expect("a folder") {
+fn pages(directory: &str) -> Vec<String> {
+    let mut paths = Vec::new();
+    for entry in fs::read_dir(Path::new(ROOT).join(directory)).expect("a folder") {
         let entry = entry.expect("an entry");
         let name = entry.file_name().to_string_lossy().into_owned();
         if name.starts_with('.') || name == "target" || name == "node_modules" {
             continue;
         }
         if entry.file_type().expect("a type").is_dir() {
-            found.extend(pages(&format!("{folder}{name}/")));
+            paths.extend(pages(&format!("{directory}{name}/")));
         } else if name.ends_with(".md") {
-            found.push(format!("{folder}{name}"));
+            paths.push(format!("{directory}{name}"));
         }
     }
-    found
+    paths
 }
 
 fn read(page: &str) -> String {

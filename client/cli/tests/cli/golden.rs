@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::support::run;
 
 /// Nothing listens on port 1.
-const NOBODY: &str = "127.0.0.1:1";
+const UNREACHABLE: &str = "127.0.0.1:1";
 
 #[track_caller]
 fn check(name: &str, got: &str) {
@@ -25,7 +25,7 @@ fn check(name: &str, got: &str) {
 
 #[test]
 #[cfg(feature = "embedded")]
-fn every_command_explains_itself() {
+fn help_texts_match_the_golden_files() {
     let commands = [
         "",
         "quickstart",
@@ -78,9 +78,13 @@ fn every_command_explains_itself() {
 }
 
 #[test]
-fn errors_say_what_why_and_what_to_do() {
+fn errors_match_the_golden_files() {
     let cases: [(&str, &[&str], i32); 11] = [
-        ("nobody-there", &["topic", "list", "--endpoint", NOBODY], 1),
+        (
+            "nobody-there",
+            &["topic", "list", "--endpoint", UNREACHABLE],
+            1,
+        ),
         ("bad-place", &["consume", "t", "--from", "middle"], 2),
         ("bad-time", &["consume", "t", "--from", "@noon"], 2),
         ("bad-template", &["consume", "t", "-o", "template={kye}"], 2),
@@ -105,7 +109,11 @@ fn errors_say_what_why_and_what_to_do() {
             3,
         ),
         ("no-kubeconfig", &["k8s", "status"], 3),
-        ("k8s-endpoint", &["k8s", "status", "--endpoint", NOBODY], 2),
+        (
+            "k8s-endpoint",
+            &["k8s", "status", "--endpoint", UNREACHABLE],
+            2,
+        ),
         ("nothing-to-edit", &["topic", "edit", "orders"], 2),
     ];
     for (name, args, code) in cases {

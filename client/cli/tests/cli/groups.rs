@@ -7,7 +7,7 @@ use crate::broker::Broker;
 use crate::support::program;
 
 #[test]
-fn a_group_reads_each_record_once_and_can_be_moved() {
+fn group_reads_each_record_once_and_can_be_reset() {
     let broker = Broker::start();
     let consume = |max: &str| {
         let read = broker.run(&["consume", "flights", "-g", "billing", "--max", max]);
@@ -43,7 +43,7 @@ fn a_group_reads_each_record_once_and_can_be_moved() {
     broker
         .run(&["group", "reset", "billing", "--to", "begin", "-y"])
         .exits(0)
-        .says("moved");
+        .stderr_contains("moved");
     lag("842");
     let shown = broker
         .run(&["group", "describe", "billing"])
@@ -53,15 +53,15 @@ fn a_group_reads_each_record_once_and_can_be_moved() {
     broker
         .run(&["group", "delete", "billing", "-y"])
         .exits(0)
-        .says("deleted");
+        .stderr_contains("deleted");
     broker
         .run(&["group", "describe", "billing"])
         .exits(3)
-        .says("GROUP_NOT_FOUND");
+        .stderr_contains("GROUP_NOT_FOUND");
 }
 
 #[test]
-fn a_member_that_is_killed_politely_leaves_its_group() {
+fn member_leaves_its_group_on_sigterm() {
     let broker = Broker::start();
     let mut member = program()
         .args(["consume", "flights", "-g", "billing", "--endpoint"])
@@ -79,7 +79,7 @@ fn a_member_that_is_killed_politely_leaves_its_group() {
 }
 
 #[test]
-fn a_topic_that_is_not_there_yet_is_told_of_and_waited_for() {
+fn missing_topic_is_reported_and_awaited() {
     let broker = Broker::start();
     let mut member = program()
         .args([

@@ -80,17 +80,17 @@ fn a_zone_in_brackets_applies_to_records_and_positions() {
     produce("2013-01-01T12:00[America/New_York]").exits(0);
     produce("2013-11-03T01:30[America/New_York]")
         .exits(1)
-        .says("occurs twice");
+        .stderr_contains("occurs twice");
     let from = "@2013-01-01T18:00[Europe/Paris]";
     let read = broker.run(&["consume", "t", "--from", from, "-o", "template={time}"]);
     assert_eq!(read.exits(0).stdout, "2013-01-01T17:00:00.000Z\n");
     run(&["consume", "t", "--until", "@12:00[Mars/Olympus]"])
         .exits(2)
-        .says("unknown time zone");
+        .stderr_contains("unknown time zone");
 }
 
 #[test]
-fn a_flag_that_asks_for_what_already_happens_is_accepted() {
+fn redundant_flags_are_accepted() {
     let broker = Broker::start();
     for command in [
         "consume flights -g billing -f --max 1",
@@ -102,7 +102,8 @@ fn a_flag_that_asks_for_what_already_happens_is_accepted() {
     }
     for flag in ["--partitions=5", "--durability=replicated"] {
         let run = broker.run(&["perf", "produce", "--topic", "flights", flag]);
-        run.exits(2).says("differs from the existing topic");
+        run.exits(2)
+            .stderr_contains("differs from the existing topic");
     }
 }
 
@@ -158,8 +159,8 @@ fn a_file_of_records_is_read_however_it_was_saved_or_rejected_with_its_line() {
         let content = format!("\n{rejected}\n{text}");
         produce(content.as_bytes())
             .exits(1)
-            .says("line 2")
-            .says("column");
+            .stderr_contains("line 2")
+            .stderr_contains("column");
     }
     let stored = broker.run(&["consume", "t", "-o", "template={value}"]);
     let expected = "Zürich\n“a\u{a0}b”\n".repeat(files.len());
@@ -182,7 +183,7 @@ fn an_error_in_a_broker_configuration_names_the_pasted_character() {
     let rejected = |content: &[u8], reason: &str| {
         with_file(&["cluster", "run-broker", "--config"], content)
             .exits(2)
-            .says(reason);
+            .stderr_contains(reason);
     };
     for (text, reason) in [
         ("topics:\n\tpartitions: 3\n", "line 2 has a tab"),
@@ -225,7 +226,7 @@ fn a_contexts_file_is_explained_only_if_it_is_invalid() {
     };
     list("contexts:\n\t- name: a\n")
         .exits(1)
-        .says("line 2 has a tab");
+        .stderr_contains("line 2 has a tab");
     let valid = "contexts:\n- name:\t“a\u{a0}b”\n  endpoint: 127.0.0.1:1\n";
     assert_eq!(list(valid).exits(0).stdout, "“a\u{a0}b”\n");
     list(&format!("\u{feff}current: null\n{valid}")).exits(0);
@@ -237,9 +238,10 @@ fn an_error_in_a_kubeconfig_names_the_pasted_character() {
     let content = b"```yaml\napiVersion: v1\n```\n";
     with_file(&["k8s", "status", "--kubeconfig"], content)
         .exits(1)
-        .says("line 1 has a Markdown code fence");
+        .stderr_contains("line 1 has a Markdown code fence");
     let home = tempfile::tempdir().unwrap();
     fs::write(home.path().join("kube"), content).unwrap();
     let mut command = at_home(home.path(), home.path());
-    finish(command.env("KUBECONFIG", "~/kube").args(["k8s", "status"])).says("code fence");
+    finish(command.env("KUBECONFIG", "~/kube").args(["k8s", "status"]))
+        .stderr_contains("code fence");
 }

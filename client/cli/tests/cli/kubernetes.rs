@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::api_server::{Api, server};
+use crate::api_server::{MockApiServer, server};
 #[cfg(feature = "embedded")]
 use crate::broker::Broker;
 use crate::support::{finish, program};
@@ -76,7 +76,7 @@ fn stuck(path: &str) -> Option<Value> {
 }
 
 #[test]
-fn without_a_kubeconfig_every_command_says_where_it_looked() {
+fn missing_kubeconfig_error_names_the_path() {
     for args in [
         &["k8s", "status"][..],
         &["k8s", "port-forward"],
@@ -85,35 +85,35 @@ fn without_a_kubeconfig_every_command_says_where_it_looked() {
     ] {
         finish(program().args(args))
             .exits(3)
-            .says("there is no /nonexistent/kubeconfig")
-            .says("--kubeconfig FILE");
+            .stderr_contains("there is no /nonexistent/kubeconfig")
+            .stderr_contains("--kubeconfig FILE");
     }
     finish(program().args(["k8s", "status", "--kubeconfig", "/nonexistent/other"]))
         .exits(3)
-        .says("cannot read the kubeconfig /nonexistent/other");
+        .stderr_contains("cannot read the kubeconfig /nonexistent/other");
 }
 
 #[test]
 fn an_unknown_kube_context_is_not_found_and_the_known_ones_are_named() {
-    let api = Api::start(|_| None);
+    let api = MockApiServer::start(|_| None);
     api.run(&["k8s", "status", "--kube-context", "moon"])
         .exits(3)
-        .says("there is no context moon in the kubeconfig")
-        .says("its contexts are here");
+        .stderr_contains("there is no context moon in the kubeconfig")
+        .stderr_contains("its contexts are here");
 }
 
 #[test]
-fn flags_that_choose_an_address_do_not_choose_a_kubernetes() {
-    let api = Api::start(|_| None);
+fn conflicting_flags_are_rejected_before_any_request() {
+    let api = MockApiServer::start(|_| None);
     api.run(&["k8s", "unstick", "--context", "here"])
         .exits(2)
-        .says("--kube-context");
+        .stderr_contains("--kube-context");
     api.run(&["k8s", "status", "-A", "-n", "shop"]).exits(2);
-    assert_eq!(api.asked(), Vec::<String>::new());
+    assert_eq!(api.requests(), Vec::<String>::new());
 }
 
 /// Replaces the server URL in the kubeconfig and returns the old one.
-fn rename_server(api: &Api, url: &str) -> String {
+fn rename_server(api: &MockApiServer, url: &str) -> String {
     let text = std::fs::read_to_string(api.kubeconfig()).expect("it is there");
     let start = text.find("http://").expect("it has a server");
     let end = start + text[start..].find('\'').expect("it is quoted");
@@ -127,15 +127,15 @@ fn rename_server(api: &Api, url: &str) -> String {
 fn proxy(server: SocketAddr) -> (SocketAddr, Arc<Mutex<Vec<String>>>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let address = listener.local_addr().expect("it is bound");
-    let asked = Arc::new(Mutex::new(Vec::new()));
-    let told = Arc::clone(&asked);
+    let requests = Arc::new(Mutex::new(Vec::new()));
+    let recorded = Arc::clone(&requests);
     std::thread::spawn(move || {
         for client in listener.incoming().flatten() {
             let mut head = String::new();
             let mut reader = BufReader::new(client.try_clone().expect("a second handle"));
             while !head.ends_with("\r\n\r\n") && reader.read_line(&mut head).unwrap_or(0) > 0 {}
             let line = head.lines().next().unwrap_or_default().to_owned();
-            told.lock().expect("no panic").push(line);
+            recorded.lock().expect("no panic").push(line);
             let server = TcpStream::connect(server).expect("it listens");
             (&client)
                 .write_all(b"HTTP/1.1 200 OK\r\n\r\n")
@@ -145,16 +145,16 @@ fn proxy(server: SocketAddr) -> (SocketAddr, Arc<Mutex<Vec<String>>>) {
             std::thread::spawn(move || std::io::copy(&mut &back[1], &mut &back[0]));
         }
     });
-    (address, asked)
+    (address, requests)
 }
 
 #[test]
-fn a_proxy_leads_to_an_api_server_that_is_elsewhere() {
-    let api = Api::start(demo);
+fn remote_api_server_is_reached_through_the_proxy() {
+    let api = MockApiServer::start(demo);
     let server = rename_server(&api, "http://k8s.example:8080");
     let address = server.trim_start_matches("http://");
-    let (proxy, asked) = proxy(address.parse().expect("an address"));
-    let tunnels = || std::mem::take(&mut *asked.lock().expect("no panic"));
+    let (proxy, requests) = proxy(address.parse().expect("an address"));
+    let tunnels = || std::mem::take(&mut *requests.lock().expect("no panic"));
     let status = || {
         let mut command = api.command();
         command.env("HTTP_PROXY", format!("http://{proxy}"));
@@ -162,13 +162,13 @@ fn a_proxy_leads_to_an_api_server_that_is_elsewhere() {
         finish(command.args(["k8s", "status"])).exits(0)
     };
     status();
-    let asked = tunnels();
+    let requests = tunnels();
     assert!(
-        !asked.is_empty()
-            && asked
+        !requests.is_empty()
+            && requests
                 .iter()
                 .all(|line| line == "CONNECT k8s.example:8080 HTTP/1.1"),
-        "{asked:?}"
+        "{requests:?}"
     );
     // As in kubectl, a local server bypasses the proxy.
     rename_server(&api, &server);
@@ -177,20 +177,20 @@ fn a_proxy_leads_to_an_api_server_that_is_elsewhere() {
 }
 
 #[test]
-fn an_api_server_that_is_not_there_is_named() {
-    let api = Api::start(|_| None);
+fn unreachable_api_server_is_named() {
+    let api = MockApiServer::start(|_| None);
     rename_server(&api, "http://127.0.0.1:1");
     let run = api.run(&["k8s", "status"]);
     let run = run
         .exits(1)
-        .says("cannot reach Kubernetes")
-        .says("127.0.0.1:1");
+        .stderr_contains("cannot reach Kubernetes")
+        .stderr_contains("127.0.0.1:1");
     assert!(!run.stderr.contains("ERROR"), "{}", run.stderr);
 }
 
 #[test]
-fn a_proxy_of_the_environment_is_not_for_this_machine() {
-    let api = Api::start(demo);
+fn environment_proxy_is_not_used_for_loopback() {
+    let api = MockApiServer::start(demo);
     let mut command = api.command();
     for name in ["HTTP_PROXY", "HTTPS_PROXY"] {
         command.env(name, "http://127.0.0.1:1");
@@ -199,18 +199,18 @@ fn a_proxy_of_the_environment_is_not_for_this_machine() {
 }
 
 #[test]
-fn a_kubernetes_without_headwater_names_the_chart() {
-    let api = Api::start(|_| None);
+fn missing_crd_error_names_the_chart() {
+    let api = MockApiServer::start(|_| None);
     api.run(&["k8s", "status"])
         .exits(3)
-        .says("Headwater is not installed")
-        .says("helm install");
+        .stderr_contains("Headwater is not installed")
+        .stderr_contains("helm install");
     api.run(&["k8s", "unstick"]).exits(0);
 }
 
 #[test]
-fn status_shows_what_there_is_and_what_could_not_be_read() {
-    let api = Api::start(demo);
+fn status_shows_resources_and_read_errors() {
+    let api = MockApiServer::start(demo);
     let run = api.run(&["k8s", "status"]).exits(0);
     for part in [
         "✓ Cluster shop/demo is Ready",
@@ -229,13 +229,13 @@ fn status_shows_what_there_is_and_what_could_not_be_read() {
     assert_eq!(status["clusters"][0]["topics"][0]["topic"], "shop/orders");
     api.run(&["k8s", "status", "moon"])
         .exits(3)
-        .says("there is no Cluster moon in namespace shop")
-        .says("its Clusters are demo");
+        .stderr_contains("there is no Cluster moon in namespace shop")
+        .stderr_contains("its Clusters are demo");
 }
 
 #[test]
-fn what_is_not_ready_is_in_the_exit_code() {
-    let api = Api::start(|path| {
+fn cluster_that_is_not_ready_causes_exit_code_1() {
+    let api = MockApiServer::start(|path| {
         let mut cluster = cluster("demo");
         cluster["metadata"]["generation"] = 2.into();
         match path {
@@ -245,12 +245,12 @@ fn what_is_not_ready_is_in_the_exit_code() {
     });
     let run = api.run(&["k8s", "status"]).exits(1);
     assert!(run.stdout.contains("(StatusOutdated)"), "{}", run.stdout);
-    run.says("Cluster shop/demo is not Ready");
+    run.stderr_contains("Cluster shop/demo is not Ready");
 }
 
 #[test]
-fn only_our_finalizer_is_taken_off_and_only_from_what_is_being_deleted() {
-    let api = Api::start(stuck);
+fn unstick_removes_only_our_finalizer_from_deleted_resources() {
+    let api = MockApiServer::start(stuck);
     let run = api.run(&["k8s", "unstick", "--dry-run"]).exits(0);
     assert!(
         run.stdout.contains("Topic shop/old, being deleted"),
@@ -258,27 +258,29 @@ fn only_our_finalizer_is_taken_off_and_only_from_what_is_being_deleted() {
         run.stdout
     );
     assert!(!run.stdout.contains("alive"), "{}", run.stdout);
-    api.run(&["k8s", "unstick"]).exits(2).says("--yes");
+    api.run(&["k8s", "unstick"])
+        .exits(2)
+        .stderr_contains("--yes");
     let patches = || {
-        let mut asked = api.asked();
-        asked.retain(|asked| asked.starts_with("PATCH"));
-        asked
+        let mut requests = api.requests();
+        requests.retain(|requests| requests.starts_with("PATCH"));
+        requests
     };
     assert_eq!(patches(), Vec::<String>::new());
     api.run(&["k8s", "unstick", "--yes"])
         .exits(0)
-        .says("Topic shop/old is released");
+        .stderr_contains("Topic shop/old is released");
     let patch = json!({"metadata": {"finalizers": ["other.dev/x"], "resourceVersion": "7"}});
     assert_eq!(patches(), [format!("PATCH {SHOP}/topics/old {patch}")]);
 }
 
 #[test]
 fn an_imported_cluster_is_a_context() {
-    let api = Api::start(demo);
+    let api = MockApiServer::start(demo);
     api.run(&["context", "import", "moon"]).exits(3);
     api.run(&["context", "import", "--name", "work"])
         .exits(0)
-        .says("topics of namespace shop, -n names another");
+        .stderr_contains("topics of namespace shop, -n names another");
     let list = api.run(&["context", "list"]).exits(0).stdout;
     let row = "*   work   Cluster shop/demo of kube context here   shop";
     assert!(list.contains(row), "{list}");
@@ -294,15 +296,15 @@ fn an_imported_cluster_is_a_context() {
     assert_eq!(shown["namespace"], "shop");
     api.run(&["topic", "list", "--timeout", "2s"])
         .exits(1)
-        .says("no broker of Cluster shop/demo is ready")
-        .says("headwater k8s status demo -n shop");
+        .stderr_contains("no broker of Cluster shop/demo is ready")
+        .stderr_contains("headwater k8s status demo -n shop");
     let doctor = api.run(&["doctor", "--timeout", "2s"]).exits(1).stdout;
     assert!(doctor.contains("✗ tunnel"), "{doctor}");
 }
 
 #[cfg(unix)]
 #[test]
-fn under_the_name_of_a_plugin_it_is_one() {
+fn binary_acts_as_a_kubectl_plugin_under_that_name() {
     let dir = tempfile::tempdir().expect("a directory");
     for name in ["kubectl-headwater", "kubectl_headwater"] {
         let link = dir.path().join(name);
@@ -313,12 +315,12 @@ fn under_the_name_of_a_plugin_it_is_one() {
         assert!(help.stdout.contains(usage), "{}", help.stdout);
         finish(&mut Command::new(&link))
             .exits(2)
-            .says("Usage: kubectl headwater");
+            .stderr_contains("Usage: kubectl headwater");
         let mut command = Command::new(&link);
         command.env("KUBECONFIG", "/nonexistent/kubeconfig");
         finish(command.env_remove("KUBERNETES_SERVICE_HOST").arg("status"))
             .exits(3)
-            .says("there is no kubeconfig");
+            .stderr_contains("there is no kubeconfig");
     }
 }
 
@@ -351,24 +353,24 @@ fn echo(name: &'static str) -> SocketAddr {
 }
 
 /// A line-based request and response client.
-struct Line(BufReader<TcpStream>);
+struct LineClient(BufReader<TcpStream>);
 
-impl Line {
-    fn open(port: u16) -> Line {
+impl LineClient {
+    fn open(port: u16) -> LineClient {
         let stream = TcpStream::connect(("127.0.0.1", port)).expect("it listens");
-        let patience = Some(Duration::from_secs(20));
-        stream.set_read_timeout(patience).expect("a timeout");
-        Line(BufReader::new(stream))
+        let timeout = Some(Duration::from_secs(20));
+        stream.set_read_timeout(timeout).expect("a timeout");
+        LineClient(BufReader::new(stream))
     }
 
-    fn ask(&mut self, text: &str) -> String {
+    fn request(&mut self, text: &str) -> String {
         writeln!(self.0.get_mut(), "{text}").expect("it is open");
-        let mut answer = String::new();
-        self.0.read_line(&mut answer).expect("it answers");
-        answer.trim_end().to_owned()
+        let mut response = String::new();
+        self.0.read_line(&mut response).expect("it answers");
+        response.trim_end().to_owned()
     }
 
-    fn ended(mut self) -> bool {
+    fn is_closed(mut self) -> bool {
         matches!(self.0.read(&mut [0; 1]), Ok(0))
     }
 }
@@ -377,16 +379,16 @@ impl Line {
 fn a_forwarded_port_outlives_its_pod_and_carries_many_connections() {
     static PODS: AtomicU32 = AtomicU32::new(0);
     let name = || ["demo-0", "demo-1"][PODS.load(Ordering::SeqCst) as usize];
-    let api = Api::start(move |path| with_pod(path, name()));
+    let api = MockApiServer::start(move |path| with_pod(path, name()));
     api.backend("demo-0:7650", echo("first"));
     api.backend("demo-1:7650", echo("second"));
     let mut command = api.command();
     command.args(["k8s", "port-forward", "--port", "0"]);
     let mut child = command.stderr(Stdio::piped()).spawn().expect("it starts");
-    let mut said = BufReader::new(child.stderr.take().expect("it is piped"));
+    let mut stderr = BufReader::new(child.stderr.take().expect("it is piped"));
     let mut next = || {
         let mut line = String::new();
-        said.read_line(&mut line).expect("it can be read");
+        stderr.read_line(&mut line).expect("it can be read");
         line.trim_end().to_owned()
     };
     let line = next();
@@ -397,22 +399,22 @@ fn a_forwarded_port_outlives_its_pod_and_carries_many_connections() {
     assert_eq!(rest, "to pod demo-0 of Cluster shop/demo; Ctrl-C ends it");
     let port: u16 = port.parse().expect("a port");
 
-    let mut lines: Vec<_> = (0..20).map(|_| Line::open(port)).collect();
+    let mut lines: Vec<_> = (0..20).map(|_| LineClient::open(port)).collect();
     for (number, line) in lines.iter_mut().enumerate() {
         let text = format!("{number} {}", "x".repeat(100_000));
-        assert_eq!(line.ask(&text), format!("first: {text}"));
+        assert_eq!(line.request(&text), format!("first: {text}"));
     }
     PODS.store(1, Ordering::SeqCst);
-    api.cut();
-    assert!(lines.into_iter().all(Line::ended));
-    assert_eq!(Line::open(port).ask("again"), "second: again");
+    api.close_tunnels();
+    assert!(lines.into_iter().all(LineClient::is_closed));
+    assert_eq!(LineClient::open(port).request("again"), "second: again");
     assert_eq!(next(), "forwarding to pod demo-1 of Cluster shop/demo now");
 
     let taken = port.to_string();
     api.run(&["k8s", "port-forward", "--port", &taken])
         .exits(1)
-        .says("another program uses the port")
-        .says("--port 0");
+        .stderr_contains("another program uses the port")
+        .stderr_contains("--port 0");
     let id = child.id().to_string();
     let killed = Command::new("kill").args(["-INT", &id]).status();
     assert!(killed.expect("there is a kill").success());
@@ -423,34 +425,34 @@ fn a_forwarded_port_outlives_its_pod_and_carries_many_connections() {
 #[test]
 fn a_forwarded_port_waits_for_a_broker_that_restarts() {
     static READY: AtomicBool = AtomicBool::new(false);
-    let api = Api::start(|path| {
-        let mut answer = with_pod(path, "demo-0")?;
-        let condition = answer.pointer_mut("/items/0/status/conditions/0/status");
+    let api = MockApiServer::start(|path| {
+        let mut response = with_pod(path, "demo-0")?;
+        let condition = response.pointer_mut("/items/0/status/conditions/0/status");
         if let Some(status) = condition.filter(|_| !READY.load(Ordering::SeqCst)) {
             *status = json!("False");
         }
-        Some(answer)
+        Some(response)
     });
     let mut command = api.command();
     command.args(["k8s", "port-forward", "--port", "0"]);
     let mut child = command.stderr(Stdio::piped()).spawn().expect("it starts");
-    let said = BufReader::new(child.stderr.take().expect("it is piped"));
-    let mut said = said.lines().map_while(Result::ok);
+    let stderr = BufReader::new(child.stderr.take().expect("it is piped"));
+    let mut stderr = stderr.lines().map_while(Result::ok);
     assert_eq!(
-        said.next().as_deref(),
+        stderr.next().as_deref(),
         Some("no broker of Cluster shop/demo is ready: demo-0 is not ready; waiting")
     );
     READY.store(true, Ordering::SeqCst);
-    let forwards = said.next().expect("it goes on");
+    let forwards = stderr.next().expect("it goes on");
     assert!(forwards.starts_with("forwarding localhost:"), "{forwards}");
     child.kill().expect("it runs");
     child.wait().expect("it ends");
 }
 
 #[test]
-fn who_may_not_open_tunnels_is_told_at_once() {
+fn forbidden_tunnel_is_reported_immediately() {
     // A pod without a backend: the API server forbids the tunnel.
-    let api = Api::start(|path| with_pod(path, "demo-0"));
+    let api = MockApiServer::start(|path| with_pod(path, "demo-0"));
     let run = api.run(&["k8s", "status"]).exits(0);
     let part = "demo-0: cannot open a tunnel to pod demo-0";
     assert!(run.stdout.contains(part), "{}", run.stdout);
@@ -459,15 +461,15 @@ fn who_may_not_open_tunnels_is_told_at_once() {
 
 #[cfg(feature = "embedded")]
 #[test]
-fn commands_that_use_an_imported_cluster_open_a_tunnel_of_their_own() {
+fn imported_context_opens_its_own_tunnel() {
     let broker = Broker::start();
-    let api = Api::start(|path| with_pod(path, "demo-0"));
+    let api = MockApiServer::start(|path| with_pod(path, "demo-0"));
     api.backend("demo-0:7650", broker.endpoint.parse().expect("an address"));
     api.run(&["context", "import", "demo"]).exits(0);
     api.run(&["topic", "create", "orders"]).exits(0);
     let names = api.run(&["topic", "list", "-o", "name"]).exits(0);
     let names = names
-        .says("showing only namespace shop; -A lists all")
+        .stderr_contains("showing only namespace shop; -A lists all")
         .stdout;
     assert_eq!(names, "shop/orders\n");
     let names = api.run(&["topic", "list", "-A", "-o", "name"]).exits(0);

@@ -24,14 +24,14 @@ fn assert_serves_kafka(address: &str) {
 fn quickstart_on_another_port_serves_kafka_and_prints_where() {
     let broker = Broker::start();
     let (before, _) = broker
-        .said
+        .startup_output
         .split_once(" for Kafka clients")
-        .expect(&broker.said);
+        .expect(&broker.startup_output);
     assert_serves_kafka(before.rsplit(' ').next().unwrap());
 }
 
 #[test]
-fn a_port_that_is_in_use_is_an_error_that_names_its_flag() {
+fn port_in_use_error_names_its_flag() {
     let occupant = TcpListener::bind("127.0.0.1:0").unwrap();
     let used = occupant.local_addr().unwrap().to_string();
     for command in [&["quickstart", "--once"][..], &["cluster", "start"]] {
@@ -44,7 +44,7 @@ fn a_port_that_is_in_use_is_an_error_that_names_its_flag() {
             let flags = [dir_flag, dir.path().to_str().unwrap(), flag, &used];
             run(&[command, &flags].concat())
                 .exits(1)
-                .says(&format!("cannot listen on {used} ({flag})"));
+                .stderr_contains(&format!("cannot listen on {used} ({flag})"));
         }
     }
 }
@@ -96,13 +96,15 @@ fn one_broker_restarts_alone_whether_it_runs_or_was_killed() {
             "--timeout=5m",
         ])
     };
-    restart("1").exits(3).says("no local cluster is running");
+    restart("1")
+        .exits(3)
+        .stderr_contains("no local cluster is running");
     choose_ports(dir.path(), 3);
     let mut cluster = Cluster::start(dir.path());
     run(&["cluster", "start", "--dir", path])
         .exits(1)
-        .says("already running");
-    restart("4").exits(1).says("brokers 1 to 3");
+        .stderr_contains("already running");
+    restart("4").exits(1).stderr_contains("brokers 1 to 3");
     cluster.run(&["topic", "create", "t"]).exits(0);
     run_with_input(
         &["produce", "t", "--endpoint", &cluster.endpoint],
@@ -110,7 +112,9 @@ fn one_broker_restarts_alone_whether_it_runs_or_was_killed() {
     )
     .exits(0);
 
-    restart("broker-1").exits(0).says("broker-1 restarted");
+    restart("broker-1")
+        .exits(0)
+        .stderr_contains("broker-1 restarted");
     assert!(cluster.line().contains("broker-1 restarted"));
 
     let signal = |signal, process: &str| {
@@ -129,7 +133,7 @@ fn one_broker_restarts_alone_whether_it_runs_or_was_killed() {
     let config = dir.path().join("broker-2.yaml");
     let valid = std::fs::read_to_string(&config).unwrap();
     std::fs::write(&config, "log:\n\tlevel: info\n").unwrap();
-    restart("2").exits(1).says("line 2 has a tab");
+    restart("2").exits(1).stderr_contains("line 2 has a tab");
     std::fs::write(&config, valid).unwrap();
     restart("2").exits(0);
 
@@ -146,7 +150,7 @@ fn one_broker_restarts_alone_whether_it_runs_or_was_killed() {
 }
 
 #[test]
-fn topic_create_follows_the_brokers_partition_count() {
+fn topic_create_uses_the_brokers_default_partition_count() {
     let dir = tempfile::tempdir().unwrap();
     choose_ports(dir.path(), 1);
     let config = dir.path().join("broker-1.yaml");
@@ -156,11 +160,11 @@ fn topic_create_follows_the_brokers_partition_count() {
     cluster
         .run(&["topic", "create", "a"])
         .exits(0)
-        .says("with 3 partitions");
+        .stderr_contains("with 3 partitions");
     cluster
         .run(&["topic", "create", "b", "--partitions", "2"])
         .exits(0)
-        .says("with 2 partitions");
+        .stderr_contains("with 2 partitions");
 }
 
 #[test]
@@ -168,5 +172,5 @@ fn a_topic_without_a_partition_count_gets_the_brokers_default() {
     Broker::start()
         .run(&["topic", "create", "orders"])
         .exits(0)
-        .says("created with 1 partition");
+        .stderr_contains("created with 1 partition");
 }

@@ -22,7 +22,7 @@ fn numbers(broker: &Broker) -> Vec<u32> {
 }
 
 #[test]
-fn a_refused_record_is_named_and_exactly_those_before_it_are_stored() {
+fn a_rejected_record_is_named_and_exactly_those_before_it_are_stored() {
     const DAY_MS: i64 = 86_400_000;
     let now_ms = jiff::Timestamp::now().as_millisecond();
     let line = |number: u32, bad: u32| {
@@ -44,22 +44,22 @@ fn a_refused_record_is_named_and_exactly_those_before_it_are_stored() {
         broker
             .run_with_input(&produce, input(1500).as_bytes())
             .exits(5)
-            .says("line 1500: ")
-            .says("TIMESTAMP_AHEAD")
-            .says("the first 1,499 lines are stored, and nothing after")
-            .says("--skip 1499");
+            .stderr_contains("line 1500: ")
+            .stderr_contains("TIMESTAMP_AHEAD")
+            .stderr_contains("the first 1,499 lines are stored, and nothing after")
+            .stderr_contains("--skip 1499");
         assert_eq!(numbers(&broker), (1..1500).collect::<Vec<_>>());
-        let go_on = [&produce[..], &["--skip", "1499"]].concat();
+        let resume = [&produce[..], &["--skip", "1499"]].concat();
         broker
-            .run_with_input(&go_on, input(0).as_bytes())
+            .run_with_input(&resume, input(0).as_bytes())
             .exits(0)
-            .says("1,501 records");
+            .stderr_contains("1,501 records");
         assert_eq!(numbers(&broker), (1..=3000).collect::<Vec<_>>());
     }
 }
 
 #[test]
-fn a_record_that_is_too_large_leaves_those_before_it() {
+fn records_before_an_oversized_one_are_stored() {
     let broker = Broker::start();
     topic(&broker, "6");
     let mut input: Vec<u8> = (1..=100)
@@ -79,15 +79,15 @@ fn a_record_that_is_too_large_leaves_those_before_it() {
         broker
             .run_with_input(&["produce", "t", "--compression", codec], &input)
             .exits(5)
-            .says("line 101: ")
-            .says("the first 100 lines are stored, and nothing after");
+            .stderr_contains("line 101: ")
+            .stderr_contains("the first 100 lines are stored, and nothing after");
     }
     let twice = (1..=100).flat_map(|number| [number; 2]);
     assert_eq!(numbers(&broker), twice.collect::<Vec<_>>());
 }
 
 #[test]
-fn records_before_a_line_that_cannot_be_read_are_stored_and_it_is_said() {
+fn records_before_an_invalid_line_are_stored_and_reported() {
     let broker = Broker::start();
     topic(&broker, "1");
     let mut input = b"{\"value\":1}\n".repeat(5000);
@@ -95,14 +95,14 @@ fn records_before_a_line_that_cannot_be_read_are_stored_and_it_is_said() {
     broker
         .run_with_input(&["produce", "t", "--format", "ndjson"], &input)
         .exits(5)
-        .says("cannot read line 5001 of stdin")
-        .says("the first 5,000 lines are stored, and nothing after")
-        .says("--skip 5000");
+        .stderr_contains("cannot read line 5001 of stdin")
+        .stderr_contains("the first 5,000 lines are stored, and nothing after")
+        .stderr_contains("--skip 5000");
     assert_eq!(numbers(&broker), [1; 5000]);
 }
 
 #[test]
-fn a_json_file_is_no_heap_of_lines() {
+fn json_file_is_not_split_into_lines() {
     let broker = Broker::start();
     topic(&broker, "1");
     let dir = tempfile::tempdir().expect("a directory");
@@ -119,11 +119,11 @@ fn a_json_file_is_no_heap_of_lines() {
     broker
         .run_with_input(&["produce", "t"], order)
         .exits(1)
-        .says("--format json");
+        .stderr_contains("--format json");
     broker
         .run_with_input(&["produce", "t", "--format", "raw"], order)
         .exits(0)
-        .says("1 record");
+        .stderr_contains("1 record");
     let lines = "{\"id\":7,\"item\":\"tea\"}\n{\"id\":8}\n{\"id\":9}\n";
     let order = String::from_utf8_lossy(order);
     let stored = broker.run(&["consume", "t"]).exits(0).stdout;
@@ -131,7 +131,7 @@ fn a_json_file_is_no_heap_of_lines() {
 }
 
 #[test]
-fn text_from_windows_gives_the_records_that_were_meant() {
+fn windows_encodings_and_line_endings_are_decoded() {
     let broker = Broker::start();
     topic(&broker, "1");
     let utf16 = "\u{feff}id\tZürich\r\n".encode_utf16();
@@ -163,7 +163,7 @@ fn text_from_windows_gives_the_records_that_were_meant() {
 }
 
 #[test]
-fn what_was_typed_is_sent_before_more_is_waited_for() {
+fn complete_records_are_sent_before_waiting_for_more_input() {
     let broker = Broker::start();
     topic(&broker, "1");
     for format in ["text", "ndjson"] {
@@ -198,7 +198,7 @@ fn what_was_typed_is_sent_before_more_is_waited_for() {
 }
 
 #[test]
-fn a_time_in_seconds_is_told_of_while_the_input_goes_on() {
+fn timestamp_in_seconds_is_noted_before_the_input_ends() {
     let broker = Broker::start();
     topic(&broker, "1");
     let mut child = program()
@@ -227,7 +227,7 @@ fn a_time_in_seconds_is_told_of_while_the_input_goes_on() {
 }
 
 #[test]
-fn a_follower_ends_with_the_program_that_reads_it() {
+fn following_consumer_exits_when_stdout_closes() {
     let broker = Broker::start();
     topic(&broker, "1");
     broker.run_with_input(&["produce", "t"], b"a\n").exits(0);
@@ -253,7 +253,7 @@ fn a_follower_ends_with_the_program_that_reads_it() {
 }
 
 #[test]
-fn a_follower_waits_for_the_time_at_which_it_is_to_end() {
+fn following_consumer_waits_for_its_end_time() {
     let broker = Broker::start();
     topic(&broker, "1");
     broker.run_with_input(&["produce", "t"], b"a\n").exits(0);

@@ -8,12 +8,12 @@ use std::os::unix::fs::PermissionsExt as _;
 use flate2::read::GzDecoder;
 use serde_json::{Value, json};
 
-use crate::api_server::{Api, server};
+use crate::api_server::{MockApiServer, server};
 use crate::kubernetes::{SHOP, cluster, demo, list, pod, resource};
 use crate::support::{Run, finish};
 
 /// A Cluster with credentials in many places. Each contains `hush`.
-fn careless(path: &str) -> Option<Value> {
+fn leaky_objects(path: &str) -> Option<Value> {
     let event = |name: &str, message: &str| {
         json!({
             "metadata": {"name": name, "namespace": "shop"},
@@ -24,11 +24,11 @@ fn careless(path: &str) -> Option<Value> {
         resource("Topic", name, &json!({"clusterRef": {"name": cluster}}), "")
     };
     match path.strip_prefix("/api/v1/namespaces/").unwrap_or(path) {
-        path if path == format!("{SHOP}/clusters") => list(&[careless_cluster()]),
+        path if path == format!("{SHOP}/clusters") => list(&[leaky_cluster()]),
         "/apis/headwater.dev/v1alpha1/topics" => {
             list(&[topic("orders", "demo"), topic("foreign", "other")])
         }
-        "shop/pods" => list(&[careless_pod("demo-0"), careless_pod("demo-1")]),
+        "shop/pods" => list(&[leaky_pod("demo-0"), leaky_pod("demo-1")]),
         "shop/configmaps" => list(&[json!({
             "metadata": {"name": "demo", "namespace": "shop"},
             "data": {"broker.yaml": "tier.url: s3://b?region=eu&sig=hush\npassword: |\n  hush\n"},
@@ -49,7 +49,7 @@ fn careless(path: &str) -> Option<Value> {
     }
 }
 
-fn careless_cluster() -> Value {
+fn leaky_cluster() -> Value {
     let spec = json!({
         "storage": {"size": "1Gi"},
         "tier": {
@@ -65,7 +65,7 @@ fn careless_cluster() -> Value {
     cluster
 }
 
-fn careless_pod(name: &str) -> Value {
+fn leaky_pod(name: &str) -> Value {
     let mut pod = pod(name);
     pod["spec"] = json!({"containers": [
         {
@@ -83,7 +83,7 @@ fn careless_pod(name: &str) -> Value {
 }
 
 /// Runs the command and unpacks the bundle.
-fn report(api: &Api, args: &[&str]) -> (Run, BTreeMap<String, String>) {
+fn report(api: &MockApiServer, args: &[&str]) -> (Run, BTreeMap<String, String>) {
     let dir = tempfile::tempdir().unwrap();
     let run = finish(
         api.command()
@@ -107,7 +107,7 @@ fn report(api: &Api, args: &[&str]) -> (Run, BTreeMap<String, String>) {
 }
 
 #[track_caller]
-fn expect(files: &BTreeMap<String, String>, parts: &[(&str, &str)]) {
+fn assert_contains(files: &BTreeMap<String, String>, parts: &[(&str, &str)]) {
     for (path, part) in parts {
         let has_it = files.get(*path).is_some_and(|text| text.contains(part));
         assert!(has_it, "{path} lacks {part:?}: {files:#?}");
@@ -115,8 +115,8 @@ fn expect(files: &BTreeMap<String, String>, parts: &[(&str, &str)]) {
 }
 
 #[test]
-fn a_bundle_has_the_facts_and_no_credentials() {
-    let api = Api::start(careless);
+fn bundle_has_diagnostics_and_no_credentials() {
+    let api = MockApiServer::start(leaky_objects);
     let metrics = server(|mut stream| {
         let request = BufReader::new(&stream).lines().map_while(Result::ok);
         request.take_while(|line| !line.is_empty()).for_each(drop);
@@ -132,7 +132,7 @@ fn a_bundle_has_the_facts_and_no_credentials() {
             "{path}:\n{text}"
         );
     }
-    expect(
+    assert_contains(
         &files,
         &[
             ("resources/cluster.yaml", "https://REDACTED@minio:9000"),
@@ -152,7 +152,7 @@ fn a_bundle_has_the_facts_and_no_credentials() {
         files["pods/system/op-1/operator.log"],
         "[earlier lines left out]\nnewest\n"
     );
-    for request in api.asked() {
+    for request in api.requests() {
         assert!(request.starts_with("GET "), "{request}");
         assert!(
             !request.contains("secrets") && !request.contains("sidecar"),
@@ -170,15 +170,15 @@ fn a_bundle_has_the_facts_and_no_credentials() {
 
 #[test]
 fn parts_that_cannot_be_read_are_noted() {
-    let api = Api::start(|path| match path {
+    let api = MockApiServer::start(|path| match path {
         path if path == format!("{SHOP}/clusters") => list(&[cluster("demo")]),
         path if path == format!("{SHOP}/topics") => demo("/apis/headwater.dev/v1alpha1/topics"),
-        "/api/v1/namespaces/shop/pods" => list(&[careless_pod("demo-0")]),
+        "/api/v1/namespaces/shop/pods" => list(&[leaky_pod("demo-0")]),
         _ => None,
     });
     let (run, files) = report(&api, &[]);
-    run.says("parts could not be read");
-    expect(
+    run.stderr_contains("parts could not be read");
+    assert_contains(
         &files,
         &[
             ("resources/topics.yaml", "name: orders"),
@@ -192,25 +192,27 @@ fn parts_that_cannot_be_read_are_noted() {
 
 #[test]
 fn a_bundle_needs_a_cluster_and_replaces_no_file() {
-    let api = Api::start(demo);
+    let api = MockApiServer::start(demo);
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("report.tar.gz");
     let run = |cluster| api.run(&["k8s", "report", cluster, "--file", path.to_str().unwrap()]);
     run("moon").exits(3);
     assert!(!path.exists());
     fs::write(&path, "mine").unwrap();
-    run("demo").exits(1).says("choose another path with --file");
+    run("demo")
+        .exits(1)
+        .stderr_contains("choose another path with --file");
     assert_eq!(fs::read_to_string(&path).unwrap(), "mine");
 }
 
 #[cfg(feature = "embedded")]
 #[test]
-fn metadata_comes_from_any_broker_that_answers() {
+fn metadata_comes_from_any_responsive_broker() {
     let broker = crate::broker::Broker::start();
-    let api = Api::start(careless);
+    let api = MockApiServer::start(leaky_objects);
     api.backend("demo-1:7650", broker.endpoint.parse().unwrap());
     let (_, files) = report(&api, &["--log-lines", "0"]);
-    expect(
+    assert_contains(
         &files,
         &[
             ("metadata.yaml", "topic: default/flights"),

@@ -4,7 +4,7 @@
 use crate::support::run;
 
 #[test]
-fn adopting_wants_a_yes_and_a_cluster_is_a_uuid() {
+fn adopt_needs_confirmation_and_cluster_must_be_a_uuid() {
     let dir = tempfile::tempdir().expect("a directory");
     let (tier, data) = (dir.path().join("tier"), dir.path().join("new"));
     let (from, data_dir) = (
@@ -14,22 +14,24 @@ fn adopting_wants_a_yes_and_a_cluster_is_a_uuid() {
     let restore = ["restore", "--from", &from, "--data-dir", &data_dir];
     run(&[&restore[..], &["--adopt"]].concat())
         .exits(2)
-        .says("add --yes")
-        .says("permanently");
+        .stderr_contains("add --yes")
+        .stderr_contains("permanently");
     run(&[&restore[..], &["--cluster", "mine"]].concat())
         .exits(2)
-        .says("not a cluster UUID");
-    run(&restore).exits(1).says("there is no directory");
+        .stderr_contains("not a cluster UUID");
+    run(&restore)
+        .exits(1)
+        .stderr_contains("there is no directory");
     assert!(!tier.exists(), "a wrong URL makes nothing");
     std::fs::create_dir(&tier).expect("it can be made");
     run(&[&restore[..], &["--dry-run"]].concat())
         .exits(1)
-        .says("there is no cluster in fs://");
+        .stderr_contains("there is no cluster in fs://");
     assert!(!data.exists());
 }
 
 #[test]
-fn releasing_wants_a_yes_and_a_hold_that_is_there() {
+fn release_needs_confirmation_and_an_existing_hold() {
     let dir = tempfile::tempdir().expect("a directory");
     let from = format!("fs://{}", dir.path().display());
     let (old, new) = (
@@ -42,20 +44,24 @@ fn releasing_wants_a_yes_and_a_hold_that_is_there() {
     };
     run(&release(old))
         .exits(2)
-        .says("add --yes")
-        .says("loses the records");
-    run(&release("mine")).exits(2).says("not a cluster UUID");
+        .stderr_contains("add --yes")
+        .stderr_contains("loses the records");
+    run(&release("mine"))
+        .exits(2)
+        .stderr_contains("not a cluster UUID");
     let yes = [&release(old)[..], &["--yes"]].concat();
     run(&yes)
         .exits(1)
-        .says("there is no hold on the objects of cluster");
-    let folder = dir.path().join(old);
-    std::fs::create_dir(&folder).expect("it can be made");
-    let hold = |holder: &str| folder.join(format!("hold-{holder}"));
+        .stderr_contains("there is no hold on the objects of cluster");
+    let directory = dir.path().join(old);
+    std::fs::create_dir(&directory).expect("it can be made");
+    let hold = |holder: &str| directory.join(format!("hold-{holder}"));
     std::fs::write(hold("another"), "").expect("it can be written");
-    run(&yes).exits(1).says("holders: another");
+    run(&yes).exits(1).stderr_contains("holders: another");
     std::fs::write(hold(new), "").expect("it can be written");
-    run(&yes).exits(0).says("holds the objects of cluster");
+    run(&yes)
+        .exits(0)
+        .stderr_contains("holds the objects of cluster");
     assert!(!hold(new).exists());
     assert!(hold("another").exists());
 }

@@ -20,7 +20,7 @@ fn sorted(text: &str) -> Vec<&str> {
 }
 
 #[test]
-fn quickstart_shows_the_flights_and_finds_them_again() {
+fn quickstart_loads_the_flights_and_keeps_them_across_a_restart() {
     let broker = Broker::start();
     let parts = [
         "842 of 842 flights read back",
@@ -30,9 +30,9 @@ fn quickstart_shows_the_flights_and_finds_them_again() {
     ];
     for part in parts {
         assert!(
-            broker.said.contains(part),
+            broker.startup_output.contains(part),
             "{part:?} is not in:\n{}",
-            broker.said
+            broker.startup_output
         );
     }
     // The quickstart demonstrates tiering, in a subdirectory of its data directory.
@@ -49,25 +49,25 @@ fn quickstart_shows_the_flights_and_finds_them_again() {
     ];
     for part in parts {
         assert!(
-            again.said.contains(part),
+            again.startup_output.contains(part),
             "{part:?} is not in:\n{}",
-            again.said
+            again.startup_output
         );
     }
     // The port and the directory are now in use.
     let other = tempfile::tempdir().expect("a directory");
     finish(&mut quickstart(other.path(), &again.endpoint))
         .exits(1)
-        .says("cannot listen on")
-        .says("--listen 127.0.0.1:0");
+        .stderr_contains("cannot listen on")
+        .stderr_contains("--listen 127.0.0.1:0");
     finish(&mut quickstart(again.dir(), "127.0.0.1:0"))
         .exits(1)
-        .says("in use")
-        .says("--dir");
+        .stderr_contains("in use")
+        .stderr_contains("--dir");
 }
 
 #[test]
-fn quickstart_once_ends_by_itself() {
+fn quickstart_once_exits_after_the_tour() {
     let dir = tempfile::tempdir().expect("a directory");
     let run = finish(quickstart(dir.path(), "127.0.0.1:0").arg("--once")).exits(0);
     assert!(run.stdout.contains("✓ stopped"), "{}", run.stdout);
@@ -82,12 +82,12 @@ fn an_export_is_byte_equal_and_copies_a_topic() {
         broker
             .run(&["topic", "create", topic, "--partitions", "6"])
             .exits(0)
-            .says("created with 6 partitions");
+            .stderr_contains("created with 6 partitions");
     }
     broker
         .run(&["produce", "a", "--file", SAMPLE])
         .exits(0)
-        .says("842 records");
+        .stderr_contains("842 records");
     let export = broker
         .run(&["consume", "a", "-o", "ndjson"])
         .exits(0)
@@ -111,7 +111,7 @@ fn an_export_is_byte_equal_and_copies_a_topic() {
 }
 
 #[test]
-fn every_part_of_a_record_survives_in_every_form() {
+fn all_record_fields_survive_in_every_format() {
     let broker = Broker::start();
     broker
         .run(&["topic", "create", "t", "--partitions", "1"])
@@ -173,7 +173,7 @@ fn every_part_of_a_record_survives_in_every_form() {
 }
 
 #[test]
-fn every_place_to_start_and_to_end_is_found() {
+fn all_start_and_end_positions_are_resolved() {
     let broker = Broker::start();
     let count = |args: &[&str]| {
         let args = [&["consume", "flights"], args].concat();
@@ -201,7 +201,7 @@ fn every_place_to_start_and_to_end_is_found() {
 }
 
 #[test]
-fn a_follower_sees_what_comes_and_ctrl_c_ends_it_with_130() {
+fn tail_prints_new_records_and_exits_with_130_on_sigint() {
     let broker = Broker::start();
     broker.run(&["topic", "create", "t"]).exits(0);
     let mut child = program()
@@ -220,15 +220,17 @@ fn a_follower_sees_what_comes_and_ctrl_c_ends_it_with_130() {
         assert_eq!(line.trim_end(), value);
     }
     interrupt(&child);
-    let mut said = String::new();
+    let mut messages = String::new();
     let mut stderr = child.stderr.take().expect("it is piped");
-    stderr.read_to_string(&mut said).expect("it can be read");
+    stderr
+        .read_to_string(&mut messages)
+        .expect("it can be read");
     assert_eq!(child.wait().expect("it ends").code(), Some(130));
-    assert!(said.contains("2 records"), "{said}");
+    assert!(messages.contains("2 records"), "{messages}");
 }
 
 #[test]
-fn a_reader_that_has_enough_ends_the_program_silently() {
+fn closed_stdout_ends_the_program_silently() {
     let broker = Broker::start();
     let mut child = program()
         .args(["consume", "flights", "-f", "--endpoint", &broker.endpoint])
@@ -247,7 +249,7 @@ fn a_reader_that_has_enough_ends_the_program_silently() {
 }
 
 #[test]
-fn exit_codes_tell_what_happened() {
+fn exit_codes_identify_the_failure() {
     let broker = Broker::start();
     let cases: [(&[&str], i32, &str); 12] = [
         (&["consume", "nope"], 3, "topic list"),
@@ -287,8 +289,8 @@ fn exit_codes_tell_what_happened() {
             "partition",
         ),
     ];
-    for (args, code, says) in cases {
-        broker.run(args).exits(code).says(says);
+    for (args, code, message) in cases {
+        broker.run(args).exits(code).stderr_contains(message);
     }
 }
 
@@ -372,8 +374,12 @@ fn doctor_and_health_are_green_and_perf_measures() {
     );
     let topics = broker.run(&["topic", "list", "-o", "name"]).exits(0).stdout;
     assert_eq!(topics, "default/flights\n", "perf and doctor clean up");
-    let blind = run(&["doctor", "--endpoint", "127.0.0.1:1"]).exits(1);
-    assert!(blind.stdout.contains("✗ tcp"), "{}", blind.stdout);
+    let unreachable = run(&["doctor", "--endpoint", "127.0.0.1:1"]).exits(1);
+    assert!(
+        unreachable.stdout.contains("✗ tcp"),
+        "{}",
+        unreachable.stdout
+    );
 }
 
 #[test]

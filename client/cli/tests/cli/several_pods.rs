@@ -6,11 +6,11 @@ use std::process::{Child, Stdio};
 
 use serde_json::Value;
 
-use crate::api_server::{Api, server};
+use crate::api_server::{MockApiServer, server};
 use crate::broker::Broker;
 use crate::kubernetes::{demo, list, pod};
 
-fn three(path: &str) -> Option<Value> {
+fn three_pods(path: &str) -> Option<Value> {
     match path {
         "/api/v1/namespaces/shop/pods" => list(&["demo-0", "demo-1", "demo-2"].map(pod)),
         path => demo(path),
@@ -18,8 +18,8 @@ fn three(path: &str) -> Option<Value> {
 }
 
 /// `demo-0` is dead. The other pods forward to the broker.
-fn with_a_dead_pod(broker: &Broker) -> Api {
-    let api = Api::start(three);
+fn with_a_dead_pod(broker: &Broker) -> MockApiServer {
+    let api = MockApiServer::start(three_pods);
     api.backend("demo-0:7650", server(drop));
     api.backend("demo-1:7650", broker.endpoint.parse().unwrap());
     api.backend("demo-2:7650", broker.endpoint.parse().unwrap());
@@ -27,9 +27,9 @@ fn with_a_dead_pod(broker: &Broker) -> Api {
 }
 
 /// A child process that is killed on drop.
-struct Running(Child);
+struct KillOnDrop(Child);
 
-impl Drop for Running {
+impl Drop for KillOnDrop {
     fn drop(&mut self) {
         // It may already have exited.
         let _ = self.0.kill();
@@ -38,13 +38,17 @@ impl Drop for Running {
 }
 
 #[test]
-fn status_shows_and_asks_every_pod() {
+fn status_lists_and_queries_every_pod() {
     let broker = Broker::start();
     let api = with_a_dead_pod(&broker);
     let screen = api.run(&["k8s", "status"]).exits(0).stdout;
     for pod in ["demo-0", "demo-1", "demo-2"] {
         assert!(screen.contains(&format!("{pod}   ready")), "{screen}");
-        assert!(api.asked().concat().contains(&format!("{pod}/portforward")));
+        assert!(
+            api.requests()
+                .concat()
+                .contains(&format!("{pod}/portforward"))
+        );
     }
     assert!(
         screen.contains("demo-0: cannot reach the broker"),
@@ -54,7 +58,7 @@ fn status_shows_and_asks_every_pod() {
 }
 
 #[test]
-fn an_imported_context_skips_a_dead_pod_and_outlives_its_own() {
+fn imported_context_skips_a_dead_pod_and_fails_over() {
     let broker = Broker::start();
     let api = with_a_dead_pod(&broker);
     api.run(&["context", "import", "demo"]).exits(0);
@@ -68,28 +72,28 @@ fn an_imported_context_skips_a_dead_pod_and_outlives_its_own() {
     produce(b"before\n");
     let mut command = api.command();
     command.args(["tail", "orders", "--from", "earliest"]);
-    let mut tail = Running(command.stdout(Stdio::piped()).spawn().unwrap());
+    let mut tail = KillOnDrop(command.stdout(Stdio::piped()).spawn().unwrap());
     let mut lines = BufReader::new(tail.0.stdout.take().unwrap()).lines();
     assert!(lines.next().unwrap().unwrap().contains("before"));
 
     api.backend("demo-1:7650", server(drop));
-    api.cut();
+    api.close_tunnels();
     produce(b"after\n");
     assert!(lines.next().unwrap().unwrap().contains("after"));
-    assert!(api.asked().concat().contains("demo-2/portforward"));
+    assert!(api.requests().concat().contains("demo-2/portforward"));
 }
 
 /// The Kafka port is fixed, so the test uses its own loopback address. Only Linux provides those by
 /// default.
 #[cfg(target_os = "linux")]
 #[test]
-fn the_kafka_port_moves_to_a_pod_whose_broker_answers() {
-    let says =
+fn kafka_port_fails_over_to_a_responsive_pod() {
+    let replying =
         |text: &'static str| server(move |mut stream| stream.write_all(text.as_bytes()).unwrap());
-    let api = Api::start(three);
+    let api = MockApiServer::start(three_pods);
     for pod in ["demo-0", "demo-1"] {
-        api.backend(&format!("{pod}:7650"), says("settings"));
-        api.backend(&format!("{pod}:9092"), says(pod));
+        api.backend(&format!("{pod}:7650"), replying("settings"));
+        api.backend(&format!("{pod}:9092"), replying(pod));
     }
     let [_, _, high, low] = std::process::id().to_be_bytes();
     let address = format!("127.92.{high}.{low}");
@@ -103,15 +107,15 @@ fn the_kafka_port_moves_to_a_pod_whose_broker_answers() {
         "--address",
         &address,
     ]);
-    let mut forward = Running(command.stderr(Stdio::piped()).spawn().unwrap());
-    let mut said = BufReader::new(forward.0.stderr.take().unwrap()).lines();
-    assert!(said.any(|line| line.unwrap().contains("connect to 127.0.0.1:9092")));
-    let answer = || {
+    let mut forward = KillOnDrop(command.stderr(Stdio::piped()).spawn().unwrap());
+    let mut stderr = BufReader::new(forward.0.stderr.take().unwrap()).lines();
+    assert!(stderr.any(|line| line.unwrap().contains("connect to 127.0.0.1:9092")));
+    let response = || {
         let stream = std::net::TcpStream::connect((address.as_str(), 9092)).unwrap();
         std::io::read_to_string(stream).unwrap()
     };
-    assert_eq!(answer(), "demo-0");
+    assert_eq!(response(), "demo-0");
     api.backend("demo-0:7650", server(drop));
     api.backend("demo-0:9092", server(drop));
-    assert_eq!(answer(), "demo-1");
+    assert_eq!(response(), "demo-1");
 }

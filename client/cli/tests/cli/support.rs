@@ -85,7 +85,7 @@ impl Run {
 
     /// Asserts that stderr contains `part`.
     #[track_caller]
-    pub(crate) fn says(self, part: &str) -> Run {
+    pub(crate) fn stderr_contains(self, part: &str) -> Run {
         assert!(
             self.stderr.contains(part),
             "{part:?} is not in stderr:\n{}",

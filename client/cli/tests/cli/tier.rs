@@ -15,7 +15,7 @@ use tonic::{Request, Response, Status};
 use crate::support::{Run, run};
 
 /// A fake broker with one topic, `default/orders`, that is tiered by default.
-struct Fake {
+struct FakeBroker {
     shared: Arc<Shared>,
     endpoint: String,
     _runtime: tokio::runtime::Runtime,
@@ -30,8 +30,8 @@ struct Shared {
     verified: Mutex<Vec<v1::VerifyTierRequest>>,
 }
 
-impl Fake {
-    fn start(has_tier: bool, events: Vec<Event>) -> Fake {
+impl FakeBroker {
+    fn start(has_tier: bool, events: Vec<Event>) -> FakeBroker {
         let runtime = tokio::runtime::Runtime::new().expect("a runtime");
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0"));
         let listener = listener.expect("a free port");
@@ -48,7 +48,7 @@ impl Fake {
             .add_service(TopicServiceServer::from_arc(shared.clone()))
             .serve_with_incoming(TcpListenerStream::new(listener));
         runtime.spawn(served);
-        Fake {
+        FakeBroker {
             shared,
             endpoint,
             _runtime: runtime,
@@ -117,12 +117,12 @@ impl TierService for Shared {
     ) -> Result<Response<Self::VerifyTierStream>, Status> {
         let mut verified = self.verified.lock().expect("nobody panicked");
         verified.push(request.into_inner());
-        let answer = |event: &Event| {
+        let response = |event: &Event| {
             let event = Some(event.clone());
             Ok(v1::VerifyTierResponse { event })
         };
-        let answers: Vec<_> = self.events.iter().map(answer).collect();
-        Ok(Response::new(Box::pin(futures::stream::iter(answers))))
+        let responses: Vec<_> = self.events.iter().map(response).collect();
+        Ok(Response::new(Box::pin(futures::stream::iter(responses))))
     }
 }
 
@@ -226,8 +226,8 @@ fn summary(problems: i64) -> Event {
 }
 
 #[test]
-fn the_status_names_the_tier_and_the_partitions_that_were_asked_for() {
-    let fake = Fake::start(true, Vec::new());
+fn status_shows_the_tier_and_the_requested_partitions() {
+    let fake = FakeBroker::start(true, Vec::new());
     let status = fake.run(&["tier", "status", "orders", "-n", "shop"]);
     let table = status.exits(0).stdout;
     assert!(
@@ -242,22 +242,24 @@ fn the_status_names_the_tier_and_the_partitions_that_were_asked_for() {
 }
 
 #[test]
-fn a_whole_tier_is_exit_code_0_and_a_problem_is_1() {
-    let whole = Fake::start(true, vec![summary(0)]);
-    let run = whole.run(&["tier", "verify", "orders", "--quick"]).exits(0);
+fn verify_exits_with_0_if_intact_and_1_on_a_problem() {
+    let intact = FakeBroker::start(true, vec![summary(0)]);
+    let run = intact
+        .run(&["tier", "verify", "orders", "--quick"])
+        .exits(0);
     assert!(
         run.stdout.contains("all present and intact"),
         "{}",
         run.stdout
     );
-    let asked = whole
+    let requests = intact
         .shared
         .verified
         .lock()
         .expect("nobody panicked")
         .clone();
-    assert_eq!(asked[0].topics, ["orders"]);
-    assert!(!asked[0].checksums);
+    assert_eq!(requests[0].topics, ["orders"]);
+    assert!(!requests[0].checksums);
 
     let problem = v1::TierProblem {
         topic: "default/orders".into(),
@@ -266,55 +268,55 @@ fn a_whole_tier_is_exit_code_0_and_a_problem_is_1() {
         ..v1::TierProblem::default()
     };
     let events = vec![Event::Problem(problem), summary(1)];
-    let run = Fake::start(true, events).run(&["tier", "verify", "-o", "json"]);
+    let run = FakeBroker::start(true, events).run(&["tier", "verify", "-o", "json"]);
     let run = run
         .exits(1)
-        .says("records of 1 object have no readable copy");
+        .stderr_contains("records of 1 object have no readable copy");
     let json: serde_json::Value = serde_json::from_str(&run.stdout).expect("it is JSON");
     assert_eq!(json["problems"][0]["kind"], "missing");
     assert_eq!(json["summary"]["problems"], 1);
 }
 
 #[test]
-fn a_check_without_a_summary_is_no_success() {
-    let fake = Fake::start(true, Vec::new());
+fn verify_without_a_summary_fails() {
+    let fake = FakeBroker::start(true, Vec::new());
     let run = fake.run(&["tier", "verify"]).exits(1);
-    assert_eq!(run.says("ended early").stdout, "");
+    assert_eq!(run.stderr_contains("ended early").stdout, "");
 }
 
 #[test]
-fn turning_tiering_off_wants_a_yes_and_a_dry_run_only_tells() {
-    let fake = Fake::start(true, Vec::new());
+fn disabling_tiering_needs_confirmation_and_dry_run_only_previews() {
+    let fake = FakeBroker::start(true, Vec::new());
     let edit = ["topic", "edit", "orders", "--tiering=false"];
     fake.run(&edit)
         .exits(2)
-        .says("add --yes")
-        .says("nothing more is uploaded");
+        .stderr_contains("add --yes")
+        .stderr_contains("nothing more is uploaded");
     fake.run(&[&edit[..], &["--dry-run"]].concat())
         .exits(0)
-        .says("stay readable until they expire")
-        .says("could be changed");
+        .stderr_contains("stay readable until they expire")
+        .stderr_contains("could be changed");
     assert_eq!(fake.tiering(), None);
     fake.run(&[&edit[..], &["--yes"]].concat())
         .exits(0)
-        .says("nothing more is uploaded");
+        .stderr_contains("nothing more is uploaded");
     assert_eq!(fake.tiering(), Some(false));
     fake.run(&["topic", "edit", "orders", "--tiering", "default"])
         .exits(0)
-        .says("deleted 1d after the records were appended");
+        .stderr_contains("deleted 1d after the records were appended");
     assert_eq!(fake.tiering(), None);
 }
 
 #[test]
-fn a_shorter_retention_tells_what_is_deleted_and_a_longer_one_is_only_done() {
+fn shorter_retention_warns_about_deletion_and_longer_does_not() {
     // With a tier or without: the records are deleted wherever they are.
     for has_tier in [true, false] {
-        let fake = Fake::start(has_tier, Vec::new());
+        let fake = FakeBroker::start(has_tier, Vec::new());
         let edit = |retention| fake.run(&["topic", "edit", "orders", "--retention", retention]);
         edit("1d")
             .exits(0)
-            .says("records are deleted 1d after they were appended")
-            .says("do not come back");
+            .stderr_contains("records are deleted 1d after they were appended")
+            .stderr_contains("do not come back");
         let longer = edit("forever").exits(0);
         assert!(!longer.stderr.contains("deleted"), "{}", longer.stderr);
         assert!(!longer.stderr.contains("no tier"), "{}", longer.stderr);
@@ -322,10 +324,10 @@ fn a_shorter_retention_tells_what_is_deleted_and_a_longer_one_is_only_done() {
 }
 
 #[test]
-fn without_a_tier_nothing_is_asked() {
-    let fake = Fake::start(false, Vec::new());
+fn no_confirmation_is_needed_without_a_tier() {
+    let fake = FakeBroker::start(false, Vec::new());
     fake.run(&["topic", "edit", "orders", "--tiering=false"])
         .exits(0)
-        .says("the cluster has no tier");
+        .stderr_contains("the cluster has no tier");
     assert_eq!(fake.tiering(), Some(false));
 }

@@ -50,16 +50,16 @@ fn every_shell_gets_a_completion_script() {
 }
 
 #[test]
-fn contexts_are_kept_used_and_forgotten() {
+fn contexts_are_added_used_and_removed() {
     let dir = tempfile::tempdir().expect("a directory");
     let file = dir.path().join("config.yaml");
     let headwater = |args: &[&str]| finish(program().env("HEADWATER_CONTEXTS", &file).args(args));
     headwater(&["context", "add", "home"])
         .exits(2)
-        .says("--endpoint HOST:PORT");
+        .stderr_contains("--endpoint HOST:PORT");
     headwater(&["context", "add", "home", "--endpoint", "home:99999"])
         .exits(2)
-        .says("a port from 1 to 65535");
+        .stderr_contains("a port from 1 to 65535");
     headwater(&["context", "add", "home", "--endpoint", "home:7650"]).exits(0);
     headwater(&[
         "context",
@@ -91,7 +91,7 @@ fn contexts_are_kept_used_and_forgotten() {
     headwater(&["context", "remove", "home"]).exits(0);
     headwater(&["context", "use", "home"])
         .exits(3)
-        .says("there is no context home");
+        .stderr_contains("there is no context home");
     let show = headwater(&["context", "show"]).exits(0).stdout;
     assert!(
         show.contains("localhost:7650") && show.contains("the default"),
@@ -105,40 +105,40 @@ fn the_command_line_wins_over_the_environment() {
     command.env("HEADWATER_ENDPOINT", "127.0.0.1:1");
     finish(command.args(["cluster", "info"]))
         .exits(1)
-        .says("127.0.0.1:1")
-        .says("HEADWATER_ENDPOINT");
+        .stderr_contains("127.0.0.1:1")
+        .stderr_contains("HEADWATER_ENDPOINT");
     let flag = ["cluster", "info", "--endpoint", "127.0.0.1:2"];
     finish(command.args(&flag[2..]))
         .exits(1)
-        .says("127.0.0.1:2")
-        .says("--endpoint");
+        .stderr_contains("127.0.0.1:2")
+        .stderr_contains("--endpoint");
 }
 
 #[test]
-fn an_address_with_a_port_that_cannot_be_is_refused() {
+fn invalid_port_is_rejected() {
     run(&["topic", "list", "--endpoint", "localhost:99999"])
         .exits(1)
-        .says("localhost:99999 is not host:port")
-        .says("--endpoint HOST:PORT");
+        .stderr_contains("localhost:99999 is not host:port")
+        .stderr_contains("--endpoint HOST:PORT");
 }
 
 #[test]
-fn colour_is_for_terminals_unless_it_is_demanded() {
+fn colour_is_off_without_a_terminal_unless_forced() {
     let args = ["topic", "list", "--endpoint", "127.0.0.1:1"];
     assert!(!run(&args).exits(1).stderr.contains('\x1b'));
     let coloured = [&args[..], &["--color", "always"]].concat();
-    run(&coloured).exits(1).says("\x1b[31merror:");
+    run(&coloured).exits(1).stderr_contains("\x1b[31merror:");
 }
 
 #[test]
-fn a_server_that_never_answers_is_a_timeout() {
+fn unresponsive_server_times_out() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
     let endpoint = silent.local_addr().expect("it is bound").to_string();
-    let patience = ["--timeout", "300ms", "--endpoint", &endpoint];
-    run(&[&["topic", "list"][..], &patience].concat())
+    let flags = ["--timeout", "300ms", "--endpoint", &endpoint];
+    run(&[&["topic", "list"][..], &flags].concat())
         .exits(4)
-        .says("within 300ms");
-    let doctor = run(&[&["doctor"][..], &patience].concat()).exits(1).stdout;
+        .stderr_contains("within 300ms");
+    let doctor = run(&[&["doctor"][..], &flags].concat()).exits(1).stdout;
     assert!(
         doctor.contains("✓ tcp") && doctor.contains("✗ metadata"),
         "{doctor}"

@@ -3,20 +3,20 @@
 use headwater_client::types::{Finding, GetHealthResponse, Severity};
 use serde::Serialize;
 
-use crate::commands::operation::show_brokers;
+use crate::commands::operation::format_brokers;
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, OutputArgs};
+use crate::output::{OutputArgs, Printable};
 use crate::session::Session;
 
 /// Findings that are not critical, but mean that a broker or a replica is out of service.
-const DEGRADING: [&str; 3] = ["BROKER_FENCED", "BROKER_UNREACHABLE", "REPLICAS_BEHIND"];
+const DEGRADING_REASONS: [&str; 3] = ["BROKER_FENCED", "BROKER_UNREACHABLE", "REPLICAS_BEHIND"];
 
 pub(super) async fn run(args: OutputArgs, session: &Session) -> Outcome {
-    let doing = "ask the cluster";
-    let (admin, _, coverage) = session.reporter(doing).await?;
+    let action = "ask the cluster";
+    let (admin, _, coverage) = session.reporter(action).await?;
     let health = admin.health().await;
-    let mut health = health.map_err(|error| Failure::from_client(doing, &error))?;
-    let coverage = coverage.without(std::mem::take(&mut health.unanswered));
+    let mut health = health.map_err(|error| Failure::from_client(action, &error))?;
+    let coverage = coverage.with_unanswered(std::mem::take(&mut health.unanswered));
     let mut health = HealthView::from(health);
     if !coverage.is_complete() {
         health.status = health.status.max(Status::Degraded);
@@ -73,7 +73,7 @@ impl From<GetHealthResponse> for HealthView {
             remedy: finding.remedy,
             brokers: finding.brokers,
         };
-        let degrades = |finding: &Finding| DEGRADING.contains(&finding.reason.as_str());
+        let degrades = |finding: &Finding| DEGRADING_REASONS.contains(&finding.reason.as_str());
         let status = match (health.healthy, health.findings.iter().any(degrades)) {
             (false, _) => Status::Critical,
             (true, true) => Status::Degraded,
@@ -88,7 +88,7 @@ impl From<GetHealthResponse> for HealthView {
     }
 }
 
-impl Answer for HealthView {
+impl Printable for HealthView {
     fn table(&self) -> String {
         let mut text = match (self.status, self.findings.len()) {
             (Status::Healthy, 0) => "✓ healthy: nothing to report".to_owned(),
@@ -107,8 +107,8 @@ impl Answer for HealthView {
             } = finding;
             let source = match brokers.len() {
                 0 => String::new(),
-                1 => format!(", on broker {}", show_brokers(brokers)),
-                _ => format!(", on brokers {}", show_brokers(brokers)),
+                1 => format!(", on broker {}", format_brokers(brokers)),
+                _ => format!(", on brokers {}", format_brokers(brokers)),
             };
             text.push_str(&format!(
                 "\n\n{severity}: {subject} ({reason}){source}\n  why: {message}"
@@ -133,7 +133,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_finding_says_what_why_and_the_remedy() {
+    fn finding_shows_subject_cause_and_remedy() {
         let finding = FindingView {
             severity: "critical",
             reason: "STORAGE_FULL".into(),

@@ -12,15 +12,15 @@ pub(crate) use health::HealthView;
 use serde::Serialize;
 
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, OutputArgs, columns, facts, print};
+use crate::output::{OutputArgs, Printable, columns, key_values, print};
 use crate::session::Session;
-use crate::units::{show_bytes, show_many};
+use crate::units::{format_bytes, pluralize};
 
 /// Inspect or rebalance a cluster, or start a local one
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum Command {
     #[command(flatten)]
-    Ask(Question),
+    Ask(Query),
     /// List each partition's leader, replicas and reassignment
     Partitions(partitions::ListArgs),
     /// Spread replicas and leaders evenly across brokers
@@ -43,7 +43,7 @@ pub(crate) enum Command {
 
 /// Read-only queries about the cluster.
 #[derive(Debug, clap::Subcommand)]
-pub(crate) enum Question {
+pub(crate) enum Query {
     /// Show the cluster's id and limits
     Info(#[command(flatten)] OutputArgs),
     /// List findings and remedies; exit code 1 if any is critical
@@ -54,7 +54,7 @@ pub(crate) enum Question {
 
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
-        Command::Ask(question) => crate::interruptible(ask(question, session)).await,
+        Command::Ask(query) => crate::interruptible(run_query(query, session)).await,
         Command::Partitions(args) => crate::interruptible(partitions::list(args, session)).await,
         Command::Rebalance(args) => {
             crate::interruptible(partitions::rebalance(args, session)).await
@@ -70,26 +70,26 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     }
 }
 
-async fn ask(question: Question, session: &Session) -> Outcome {
-    let doing = "ask the cluster";
-    let failed = |error: Error| Failure::from_client(doing, &error);
-    match question {
-        Question::Info(args) => {
-            let (admin, target) = session.admin(doing).await?;
+async fn run_query(query: Query, session: &Session) -> Outcome {
+    let action = "ask the cluster";
+    let failed = |error: Error| Failure::from_client(action, &error);
+    match query {
+        Query::Info(args) => {
+            let (admin, target) = session.admin(action).await?;
             let cluster = admin.cluster().await.map_err(failed)?;
             print(
                 args.output,
-                &ClusterView::new(cluster, target.place.to_string()),
+                &ClusterView::new(cluster, target.location.to_string()),
             )
         }
-        Question::Brokers(args) => {
-            let (admin, _, coverage) = session.reporter(doing).await?;
+        Query::Brokers(args) => {
+            let (admin, _, coverage) = session.reporter(action).await?;
             let brokers = admin.brokers().await.map_err(failed)?;
             let brokers = brokers.into_iter().map(BrokerView::from).collect();
-            let coverage = coverage.of_metadata();
+            let coverage = coverage.for_metadata();
             coverage.print(session, args.output, &BrokerList { brokers })
         }
-        Question::Health(args) => health::run(args, session).await,
+        Query::Health(args) => health::run(args, session).await,
     }
 }
 
@@ -127,9 +127,9 @@ impl ClusterView {
     }
 }
 
-impl Answer for ClusterView {
+impl Printable for ClusterView {
     fn table(&self) -> String {
-        facts(&[
+        key_values(&[
             ("cluster", self.cluster_id.clone()),
             (
                 "endpoint",
@@ -145,7 +145,7 @@ impl Answer for ClusterView {
                 format!(
                     "{} with {}",
                     self.topics,
-                    show_many(self.partitions, "partition")
+                    pluralize(self.partitions, "partition")
                 ),
             ),
             (
@@ -154,7 +154,7 @@ impl Answer for ClusterView {
             ),
             (
                 "largest batch",
-                show_bytes(u64::try_from(self.batch_bytes_max).unwrap_or(0)),
+                format_bytes(u64::try_from(self.batch_bytes_max).unwrap_or(0)),
             ),
             ("metadata", format!("revision {}", self.metadata_revision)),
         ])
@@ -217,7 +217,7 @@ impl From<Broker> for BrokerView {
     }
 }
 
-impl Answer for BrokerList {
+impl Printable for BrokerList {
     fn table(&self) -> String {
         let row = |broker: &BrokerView| {
             vec![

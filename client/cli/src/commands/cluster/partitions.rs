@@ -4,9 +4,11 @@
 use headwater_client::types::{PartitionMetadata, TopicMetadata};
 use serde::Serialize;
 
-use crate::commands::operation::{OperationArgs, Until, carry_out, show_brokers, show_leader};
+use crate::commands::operation::{
+    OperationArgs, WaitCondition, format_brokers, format_leader, run_operation,
+};
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, OutputArgs, columns};
+use crate::output::{OutputArgs, Printable, columns};
 use crate::session::Session;
 
 /// Arguments of `cluster partitions`.
@@ -61,16 +63,19 @@ pub(crate) struct ElectArgs {
 }
 
 pub(super) async fn list(args: ListArgs, session: &Session) -> Outcome {
-    let doing = "list partitions";
-    let (admin, target, coverage) = session.reporter(doing).await?;
+    let action = "list partitions";
+    let (admin, target, coverage) = session.reporter(action).await?;
     let topics: Vec<String> = args.topics.iter().map(|name| target.topic(name)).collect();
     let names: Vec<&str> = topics.iter().map(String::as_str).collect();
     let metadata = admin.metadata(&names).await;
-    let metadata = metadata.map_err(|error| Failure::from_client(doing, &error))?;
-    let views = metadata.topics.into_iter().flat_map(PartitionView::of);
+    let metadata = metadata.map_err(|error| Failure::from_client(action, &error))?;
+    let views = metadata
+        .topics
+        .into_iter()
+        .flat_map(PartitionView::from_topic);
     let partitions = views.filter(|view| !args.moving || !view.moving_to.is_empty());
     let partitions = partitions.collect();
-    let coverage = coverage.of_metadata();
+    let coverage = coverage.for_metadata();
     coverage.print(session, args.output.output, &PartitionList { partitions })?;
     match metadata.missing_topics.first() {
         None => Ok(()),
@@ -81,13 +86,13 @@ pub(super) async fn list(args: ListArgs, session: &Session) -> Outcome {
 
 pub(super) async fn rebalance(args: OperationArgs, session: &Session) -> Outcome {
     let (admin, _) = session.admin("rebalance the partitions").await?;
-    let rebalance = async |only_look| admin.rebalance_partitions(only_look).await;
-    let place = (session, &admin);
-    carry_out(
+    let rebalance = async |dry_run| admin.rebalance_partitions(dry_run).await;
+    let connection = (session, &admin);
+    run_operation(
         "rebalance the partitions",
         &args,
-        place,
-        Until::Moved,
+        connection,
+        WaitCondition::Moved,
         rebalance,
     )
     .await
@@ -98,13 +103,20 @@ pub(super) async fn move_one(args: MoveArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("move a partition").await?;
     let topic = target.topic(&args.topic);
     let verb = if args.stop { "stop moving" } else { "move" };
-    let what = format!("{verb} {topic}/{}", args.partition);
-    let move_one = async |only_look| {
-        let moved = admin.move_partition(&topic, args.partition, &args.to, only_look);
+    let action = format!("{verb} {topic}/{}", args.partition);
+    let move_one = async |dry_run| {
+        let moved = admin.move_partition(&topic, args.partition, &args.to, dry_run);
         moved.await
     };
-    let place = (session, &admin);
-    carry_out(&what, &args.operation, place, Until::Moved, move_one).await
+    let connection = (session, &admin);
+    run_operation(
+        &action,
+        &args.operation,
+        connection,
+        WaitCondition::Moved,
+        move_one,
+    )
+    .await
 }
 
 /// Forces an unclean leader election.
@@ -114,17 +126,17 @@ pub(super) async fn elect(args: ElectArgs, session: &Session) -> Outcome {
         partition, broker, ..
     } = args;
     let topic = target.topic(&args.topic);
-    let what =
+    let action =
         format!("have broker {broker} lead {topic}/{partition} and lose the records that it lacks");
-    let elect = async |only_look| {
-        let elected = admin.elect_leader_with_loss(&topic, partition, broker, only_look);
+    let elect = async |dry_run| {
+        let elected = admin.elect_leader_with_loss(&topic, partition, broker, dry_run);
         elected.await
     };
-    carry_out(
-        &what,
+    run_operation(
+        &action,
         &args.operation,
         (session, &admin),
-        Until::Moved,
+        WaitCondition::Moved,
         elect,
     )
     .await
@@ -148,7 +160,7 @@ pub(crate) struct PartitionView {
 }
 
 impl PartitionView {
-    pub(crate) fn of(topic: TopicMetadata) -> impl Iterator<Item = PartitionView> {
+    pub(crate) fn from_topic(topic: TopicMetadata) -> impl Iterator<Item = PartitionView> {
         let TopicMetadata {
             name, partitions, ..
         } = topic;
@@ -165,16 +177,16 @@ impl PartitionView {
     }
 }
 
-impl Answer for PartitionList {
+impl Printable for PartitionList {
     fn table(&self) -> String {
         let row = |view: &PartitionView| {
             vec![
                 view.topic.clone(),
                 view.partition.to_string(),
-                show_leader(view.leader),
-                show_brokers(&view.replicas),
-                show_brokers(&view.in_sync_replicas),
-                show_brokers(&view.moving_to),
+                format_leader(view.leader),
+                format_brokers(&view.replicas),
+                format_brokers(&view.in_sync_replicas),
+                format_brokers(&view.moving_to),
             ]
         };
         let header = [

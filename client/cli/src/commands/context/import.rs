@@ -7,7 +7,7 @@ use kube::ResourceExt as _;
 
 use crate::failure::{Failure, Outcome};
 use crate::kubernetes::{KubeArgs, Kubernetes};
-use crate::place::{Context, InKubernetes, Place};
+use crate::location::{Context, KubernetesCluster, Location};
 use crate::session::Session;
 
 /// Add a context that tunnels to a Cluster in Kubernetes
@@ -35,21 +35,21 @@ pub(crate) struct Args {
 }
 
 /// Looks up the Cluster. Returns its context, and whether to make it the current one.
-pub(super) async fn look(args: Args, session: &Session) -> Outcome<(Context, bool)> {
+pub(super) async fn resolve(args: Args, session: &Session) -> Outcome<(Context, bool)> {
     if session.endpoint_flag().is_some() {
         return Err(Failure::usage("an imported context has no address")
             .fix("headwater context add NAME --endpoint HOST:PORT"));
     }
     let kubernetes = Kubernetes::connect(&args.kube, session.timeout).await?;
     let namespace = kubernetes.namespace(session.namespace_flag());
-    let found = kubernetes
+    let resource = kubernetes
         .cluster(&namespace, args.cluster.as_deref())
         .await?;
-    let cluster = found.name_any();
-    let kubeconfig = remembered(args.kube.kubeconfig, std::env::var_os("KUBECONFIG"));
+    let cluster = resource.name_any();
+    let kubeconfig = kubeconfig_to_store(args.kube.kubeconfig, std::env::var_os("KUBECONFIG"));
     let context = Context {
         name: args.name.unwrap_or_else(|| cluster.clone()),
-        place: Place::Kubernetes(InKubernetes {
+        place: Location::Kubernetes(KubernetesCluster {
             cluster,
             namespace: namespace.clone(),
             context: kubernetes.context().map(str::to_owned),
@@ -63,7 +63,10 @@ pub(super) async fn look(args: Args, session: &Session) -> Outcome<(Context, boo
 /// Returns the kubeconfig path if exactly one was specified, because the same context name may mean
 /// a different cluster in another file. A list of paths is not stored; `KUBECONFIG` keeps providing
 /// it.
-fn remembered(flag: Option<PathBuf>, variable: Option<std::ffi::OsString>) -> Option<PathBuf> {
+fn kubeconfig_to_store(
+    flag: Option<PathBuf>,
+    variable: Option<std::ffi::OsString>,
+) -> Option<PathBuf> {
     let named = flag.or_else(|| {
         let mut files = variable
             .iter()
@@ -81,9 +84,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kubeconfig_is_remembered_if_exactly_one_was_named() {
+    fn kubeconfig_is_stored_if_exactly_one_is_specified() {
         let check = |flag: Option<&str>, variable: Option<&str>, want: Option<&str>| {
-            let got = remembered(flag.map(PathBuf::from), variable.map(Into::into));
+            let got = kubeconfig_to_store(flag.map(PathBuf::from), variable.map(Into::into));
             assert_eq!(got, want.map(PathBuf::from));
         };
         check(None, None, None);

@@ -9,8 +9,8 @@ use crate::contexts::{Contexts, Target};
 use crate::failure::{Exit, Failure, Outcome};
 #[cfg(not(feature = "kubernetes"))]
 use crate::kubernetes as import;
-use crate::output::{Answer, OutputArgs, columns, facts, print};
-use crate::place::{Context, InKubernetes, Place};
+use crate::location::{Context, KubernetesCluster, Location};
+use crate::output::{OutputArgs, Printable, columns, key_values, print};
 use crate::session::Session;
 
 /// Manage named clusters
@@ -59,39 +59,39 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             })?;
             let context = Context {
                 name: name.clone(),
-                place: Place::Endpoint(endpoint.to_owned()),
+                place: Location::Endpoint(endpoint.to_owned()),
                 namespace: session.namespace_flag().map(str::to_owned),
             };
             contexts.put(context, !no_use);
             contexts.save(&path)?;
-            let used = if no_use { "" } else { ", now in use" };
+            let suffix = if no_use { "" } else { ", now in use" };
             session
-                .talk
-                .note(format!("context {name} is {endpoint}{used}"));
+                .ui
+                .note(format!("context {name} is {endpoint}{suffix}"));
         }
         Command::Import(args) => {
-            let (context, uses) = import::look(args, session).await?;
+            let (context, activate) = import::resolve(args, session).await?;
             let Context {
                 name,
-                place,
+                place: location,
                 namespace,
             } = &context;
-            let used = if uses { ", now in use" } else { "" };
+            let suffix = if activate { ", now in use" } else { "" };
             let namespace = namespace.as_deref().unwrap_or_default();
             let note = format!(
-                "context {name} is {place}{used}; commands see the topics of namespace {namespace}, -n names another"
+                "context {name} is {location}{suffix}; commands see the topics of namespace {namespace}, -n names another"
             );
-            contexts.put(context, uses);
+            contexts.put(context, activate);
             contexts.save(&path)?;
-            session.talk.note(note);
+            session.ui.note(note);
         }
         Command::Use { name } => {
-            let place = contexts.get(&name)?.place.clone();
+            let location = contexts.get(&name)?.place.clone();
             contexts.current = Some(name.clone());
             contexts.save(&path)?;
             session
-                .talk
-                .note(format!("context {name} ({place}) is in use"));
+                .ui
+                .note(format!("context {name} ({location}) is in use"));
         }
         Command::Remove { name } => {
             contexts.get(&name)?;
@@ -100,15 +100,15 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 contexts.current = None;
             }
             contexts.save(&path)?;
-            session.talk.note(format!("context {name} is forgotten"));
+            session.ui.note(format!("context {name} is forgotten"));
         }
         Command::List(args) => return print(args.output, &contexts),
-        Command::Show(args) => return print(args.output, &Shown::from(session.target()?)),
+        Command::Show(args) => return print(args.output, &TargetView::from(session.target()?)),
     }
     Ok(())
 }
 
-impl Answer for Contexts {
+impl Printable for Contexts {
     fn table(&self) -> String {
         let row = |context: &Context| {
             let current = self.current.as_ref() == Some(&context.name);
@@ -136,22 +136,22 @@ impl Answer for Contexts {
 
 /// The cluster that commands would connect to.
 #[derive(Serialize)]
-struct Shown {
+struct TargetView {
     #[serde(skip_serializing_if = "Option::is_none")]
     endpoint: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    kubernetes: Option<InKubernetes>,
+    kubernetes: Option<KubernetesCluster>,
     origin: String,
     namespace: Option<String>,
 }
 
-impl From<Target> for Shown {
-    fn from(target: Target) -> Shown {
-        let (endpoint, kubernetes) = match target.place {
-            Place::Endpoint(endpoint) => (Some(endpoint), None),
-            Place::Kubernetes(kubernetes) => (None, Some(kubernetes)),
+impl From<Target> for TargetView {
+    fn from(target: Target) -> TargetView {
+        let (endpoint, kubernetes) = match target.location {
+            Location::Endpoint(endpoint) => (Some(endpoint), None),
+            Location::Kubernetes(kubernetes) => (None, Some(kubernetes)),
         };
-        Shown {
+        TargetView {
             endpoint,
             kubernetes,
             origin: target.origin,
@@ -160,12 +160,12 @@ impl From<Target> for Shown {
     }
 }
 
-impl Shown {
+impl TargetView {
     fn name(&self) -> String {
         match (&self.endpoint, &self.kubernetes) {
             (
                 None,
-                Some(InKubernetes {
+                Some(KubernetesCluster {
                     namespace, cluster, ..
                 }),
             ) => {
@@ -176,19 +176,20 @@ impl Shown {
     }
 }
 
-impl Answer for Shown {
+impl Printable for TargetView {
     fn table(&self) -> String {
         let mut rows = match &self.kubernetes {
             None => vec![("endpoint", self.name())],
             Some(place) => {
-                let usual = |text: Option<String>| text.unwrap_or_else(|| "the default".to_owned());
+                let or_default =
+                    |text: Option<String>| text.unwrap_or_else(|| "the default".to_owned());
                 let kubeconfig = place.kubeconfig.as_ref();
                 vec![
                     ("cluster", self.name()),
-                    ("kube context", usual(place.context.clone())),
+                    ("kube context", or_default(place.context.clone())),
                     (
                         "kubeconfig",
-                        usual(kubeconfig.map(|file| file.display().to_string())),
+                        or_default(kubeconfig.map(|file| file.display().to_string())),
                     ),
                 ]
             }
@@ -199,7 +200,7 @@ impl Answer for Shown {
             "namespace",
             namespace.unwrap_or_else(|| "the cluster's default".to_owned()),
         ));
-        facts(&rows)
+        key_values(&rows)
     }
 
     fn names(&self) -> Vec<String> {

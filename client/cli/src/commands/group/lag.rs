@@ -13,7 +13,7 @@ use crate::units::parse_duration;
 const CLEAR: &str = "\x1b[H\x1b[2J";
 
 /// Minimum refresh interval, so that `--watch 0` does not poll the broker in a tight loop.
-const PAUSE_MIN: Duration = Duration::from_millis(100);
+const WATCH_INTERVAL_MIN: Duration = Duration::from_millis(100);
 
 /// Show a group's lag per partition
 #[derive(Debug, clap::Args)]
@@ -46,7 +46,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         }
         print(args.output.output, &LagView::from(group))?;
         match args.watch {
-            Some(interval) => tokio::time::sleep(interval.max(PAUSE_MIN)).await,
+            Some(interval) => tokio::time::sleep(interval.max(WATCH_INTERVAL_MIN)).await,
             None => return Ok(()),
         }
     }

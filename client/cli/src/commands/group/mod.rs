@@ -11,7 +11,7 @@ use crate::commands::listing::ListArgs;
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, print};
 use crate::session::Session;
-use crate::units::show_many;
+use crate::units::pluralize;
 
 /// Show and change consumer groups
 #[derive(Debug, clap::Subcommand)]
@@ -51,7 +51,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let groups = groups.map_err(|error| Failure::from_client("list groups", &error))?;
             if groups.is_empty() {
                 let note = "there are no groups yet; `headwater consume -g NAME TOPIC` creates one";
-                session.talk.note(note);
+                session.ui.note(note);
             }
             print(args.output.output, &views::GroupList::from(groups))
         }
@@ -71,17 +71,17 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let offsets = offsets
                 .map_err(|error| failed("delete", &name, &error))?
                 .len();
-            let partitions = show_many(offsets, "partition");
-            let question = format!("Delete group {name} and its offsets in {partitions}?");
-            session.talk.confirm(&question, yes)?;
+            let partitions = pluralize(offsets, "partition");
+            let prompt = format!("Delete group {name} and its offsets in {partitions}?");
+            session.ui.confirm(&prompt, yes)?;
             let deleted = admin.delete_group(&name).await;
             deleted.map_err(|error| failed("delete", &name, &error))?;
-            session.talk.note(format!("{name} deleted"));
+            session.ui.note(format!("{name} deleted"));
             Ok(())
         }
     }
 }
 
-fn failed(doing: &str, name: &str, error: &Error) -> Failure {
-    Failure::from_client(&format!("{doing} group {name}"), error)
+fn failed(action: &str, name: &str, error: &Error) -> Failure {
+    Failure::from_client(&format!("{action} group {name}"), error)
 }

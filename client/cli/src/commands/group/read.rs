@@ -3,11 +3,11 @@
 use headwater_client::{Client, GroupConsumer};
 
 use crate::failure::Outcome;
-use crate::output::reader_gone;
-use crate::position::From;
+use crate::output::stdout_closed;
+use crate::position::StartPosition;
 use crate::records::read::Sink;
 use crate::session::Session;
-use crate::stop::interrupted;
+use crate::signal::interrupted;
 
 /// Consumes topics as a group member until the sink is done, stdout is closed, or the user
 /// interrupts.
@@ -16,7 +16,7 @@ pub(crate) async fn read(
     client: &Client,
     group: &str,
     topics: &[String],
-    from: From,
+    from: StartPosition,
     sink: &mut impl Sink,
 ) -> Outcome {
     let failed = |error| super::failed("read as", group, &error);
@@ -24,7 +24,7 @@ pub(crate) async fn read(
     let metadata = client.admin().metadata(&names).await.map_err(failed)?;
     for topic in &metadata.missing_topics {
         session
-            .talk
+            .ui
             .note(format!("topic {topic} does not exist yet; waiting for it"));
     }
     let builder = client.group(group).start(from.position());
@@ -34,19 +34,23 @@ pub(crate) async fn read(
     let mut consumer = builder.build().await.map_err(failed)?;
     if session.verbose > 0 {
         session
-            .talk
+            .ui
             .note(format!("joined {group} as {}", consumer.member_id()));
     }
     let outcome = tokio::select! {
-        outcome = pump(&mut consumer, group, sink) => outcome,
-        gone = reader_gone() => Err(gone),
+        outcome = consume_batches(&mut consumer, group, sink) => outcome,
+        failure = stdout_closed() => Err(failure),
         stopped = interrupted() => Err(stopped),
     };
     let closed = consumer.close().await.map_err(failed);
     outcome.and(closed)
 }
 
-async fn pump(consumer: &mut GroupConsumer, group: &str, sink: &mut impl Sink) -> Outcome {
+async fn consume_batches(
+    consumer: &mut GroupConsumer,
+    group: &str,
+    sink: &mut impl Sink,
+) -> Outcome {
     loop {
         let batch = consumer.next_batch().await;
         let batch = batch.map_err(|error| super::failed("read as", group, &error))?;
@@ -54,9 +58,9 @@ async fn pump(consumer: &mut GroupConsumer, group: &str, sink: &mut impl Sink) -
             if sink.record(record)?.is_break() {
                 // Commit only up to this record. The next consumer gets the rest of the batch.
                 consumer.mark(record);
-                return sink.pause();
+                return sink.flush();
             }
         }
-        sink.pause()?;
+        sink.flush()?;
     }
 }

@@ -6,9 +6,9 @@ use super::{failed, views::ResetList};
 use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::output::{OutputArgs, print};
-use crate::position::From;
+use crate::position::StartPosition;
 use crate::session::Session;
-use crate::units::show_many;
+use crate::units::pluralize;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -30,7 +30,7 @@ pub(crate) struct Args {
         allow_hyphen_values = true,
         required_unless_present = "shift"
     )]
-    to: Option<From>,
+    to: Option<StartPosition>,
     /// Shift offsets by this many records; negative rewinds
     #[arg(
         long,
@@ -59,11 +59,11 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let (admin, target) = session.admin("reset a group").await?;
     let name = target.topic(&args.group);
     let topics = args.topics.iter().map(|topic| target.topic(topic));
-    let asked: Vec<_> = topics
+    let selection: Vec<_> = topics
         .map(|topic| (topic, args.partitions.clone()))
         .collect();
-    let reset = async |only_look| {
-        let moved = admin.reset_offsets(&name, &asked, to, only_look).await;
+    let reset = async |dry_run| {
+        let moved = admin.reset_offsets(&name, &selection, to, dry_run).await;
         let moved = moved.map_err(|error| failed("reset", &name, &error))?;
         Ok::<_, Failure>(ResetList::from(moved))
     };
@@ -80,15 +80,15 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     if args.confirm.dry_run {
         return Ok(());
     }
-    session.talk.confirm(
+    session.ui.confirm(
         &format!("Reset the offsets of group {name} as shown?"),
         args.confirm.yes,
     )?;
     let failed = reset(false).await?.failed();
     if failed > 0 {
-        let what = format!("not moved: {}", show_many(failed, "partition"));
+        let what = format!("not moved: {}", pluralize(failed, "partition"));
         return Err(Failure::new(what).exit(Exit::Partial));
     }
-    session.talk.note(format!("{name} moved"));
+    session.ui.note(format!("{name} moved"));
     Ok(())
 }

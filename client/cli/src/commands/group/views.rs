@@ -8,8 +8,8 @@ use headwater_client::types::{
 };
 use serde::Serialize;
 
-use crate::output::{Answer, columns, facts};
-use crate::units::{show_count, show_duration};
+use crate::output::{Printable, columns, key_values};
+use crate::units::{format_count, format_duration};
 
 /// Placeholder for a missing value in tables.
 const NONE: &str = "-";
@@ -70,7 +70,7 @@ impl From<Vec<Group>> for GroupList {
     }
 }
 
-impl Answer for GroupList {
+impl Printable for GroupList {
     fn table(&self) -> String {
         if self.groups.is_empty() {
             return String::new();
@@ -137,11 +137,11 @@ pub(super) struct PartitionView {
 }
 
 impl From<GetGroupResponse> for GroupView {
-    fn from(answer: GetGroupResponse) -> GroupView {
+    fn from(response: GetGroupResponse) -> GroupView {
         GroupView {
-            group: answer.group.unwrap_or_default().into(),
-            members: answer.members.into_iter().map(MemberView::from).collect(),
-            partitions: answer
+            group: response.group.unwrap_or_default().into(),
+            members: response.members.into_iter().map(MemberView::from).collect(),
+            partitions: response
                 .partitions
                 .into_iter()
                 .map(PartitionView::from)
@@ -188,16 +188,16 @@ impl From<GroupPartition> for PartitionView {
     }
 }
 
-impl Answer for GroupView {
+impl Printable for GroupView {
     fn table(&self) -> String {
         let group = &self.group;
-        let head = facts(&[
+        let head = key_values(&[
             ("group", group.full_name()),
             ("state", group.state.to_owned()),
             ("assignor", group.assignor.clone()),
         ]);
         let members = self.members.iter().map(|member| {
-            let reads: usize = member
+            let assigned_count: usize = member
                 .assigned
                 .iter()
                 .map(|topic| topic.partitions.len())
@@ -206,7 +206,7 @@ impl Answer for GroupView {
                 member.member_id.clone(),
                 member.client_id.clone(),
                 member.client_address.clone(),
-                reads.to_string(),
+                assigned_count.to_string(),
             ]
         });
         let members = match self.members.is_empty() {
@@ -236,8 +236,8 @@ pub(super) struct LagView {
 }
 
 impl From<GetGroupResponse> for LagView {
-    fn from(answer: GetGroupResponse) -> LagView {
-        let partitions: Vec<_> = answer
+    fn from(response: GetGroupResponse) -> LagView {
+        let partitions: Vec<_> = response
             .partitions
             .into_iter()
             .map(PartitionView::from)
@@ -252,9 +252,9 @@ impl From<GetGroupResponse> for LagView {
     }
 }
 
-impl Answer for LagView {
+impl Printable for LagView {
     fn table(&self) -> String {
-        let total = show_count(self.lag.unsigned_abs());
+        let total = format_count(self.lag.unsigned_abs());
         match self.partitions.is_empty() {
             true => "the group reads no partition and has no offset".to_owned(),
             false => format!("{}\n\n{total} records wait", partitions(&self.partitions)),
@@ -268,10 +268,10 @@ impl Answer for LagView {
 
 fn partitions(partitions: &[PartitionView]) -> String {
     let count = |count: Option<i64>| {
-        count.map_or(NONE.to_owned(), |count| show_count(count.unsigned_abs()))
+        count.map_or(NONE.to_owned(), |count| format_count(count.unsigned_abs()))
     };
     let rows = partitions.iter().map(|partition| {
-        let waits = partition
+        let time_lag = partition
             .lag_ms
             .map(|ms| Duration::from_millis(ms.unsigned_abs()));
         let member = match partition.member_id.as_str() {
@@ -284,7 +284,7 @@ fn partitions(partitions: &[PartitionView]) -> String {
             count(partition.committed_offset),
             count(Some(partition.high_watermark)),
             count(partition.lag),
-            waits.map_or(NONE.to_owned(), show_duration),
+            time_lag.map_or(NONE.to_owned(), format_duration),
             partition.error.clone().unwrap_or(member),
         ]
     });
@@ -345,10 +345,10 @@ impl ResetList {
     }
 }
 
-impl Answer for ResetList {
+impl Printable for ResetList {
     fn table(&self) -> String {
         let rows = self.offsets.iter().map(|offset| {
-            let number = |offset: i64| show_count(offset.unsigned_abs());
+            let number = |offset: i64| format_count(offset.unsigned_abs());
             vec![
                 offset.topic.clone(),
                 offset.partition.to_string(),

@@ -41,8 +41,8 @@ struct AllArgs {
 }
 
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
-    let refused = session.endpoint_flag().map(|_| "--endpoint");
-    if let Some(flag) = refused.or(session.context_flag().map(|_| "--context")) {
+    let rejected = session.endpoint_flag().map(|_| "--endpoint");
+    if let Some(flag) = rejected.or(session.context_flag().map(|_| "--context")) {
         return Err(
             Failure::usage(format!("{flag} does not apply to `headwater k8s`"))
                 .why("these commands connect to the Kubernetes API server")

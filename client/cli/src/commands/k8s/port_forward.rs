@@ -7,11 +7,11 @@ use kube::ResourceExt as _;
 use tokio::net::TcpListener;
 
 use crate::failure::{Failure, Outcome};
-use crate::kubernetes::brokers::{Brokers, CLIENT_PORT, Chosen, HTTP_PORT, KAFKA_PORT};
-use crate::kubernetes::forward::{Forward, News};
+use crate::kubernetes::brokers::{Brokers, CLIENT_PORT, HTTP_PORT, KAFKA_PORT, ReadyPod};
+use crate::kubernetes::forward::{Forward, ForwardEvent};
 use crate::kubernetes::{Kubernetes, ready_pod};
 use crate::session::Session;
-use crate::stop::stop_signal;
+use crate::signal::stop_signal;
 
 /// Forward local ports to a Cluster
 #[derive(Debug, clap::Args)]
@@ -44,26 +44,26 @@ pub(super) struct Args {
 pub(super) async fn run(args: Args, kubernetes: Kubernetes, session: &Session) -> Outcome {
     let (brokers, forwards, pod) = crate::interruptible(open(args, kubernetes, session)).await?;
     for (forward, to) in &forwards {
-        let what = purpose(*to);
-        session.talk.note(format!(
-            "forwarding {} to pod {} of Cluster {}{what}; Ctrl-C ends it",
-            show(forward.address()),
+        let protocol = protocol_suffix(*to);
+        session.ui.note(format!(
+            "forwarding {} to pod {} of Cluster {}{protocol}; Ctrl-C ends it",
+            format_address(forward.address()),
             pod.name,
             brokers.full_name(),
         ));
         if *to == KAFKA_PORT && forward.address().ip() != Ipv4Addr::LOCALHOST {
-            session.talk.note("warning: brokers tell Kafka clients to connect to 127.0.0.1:9092, whatever --address is");
+            session.ui.note("warning: brokers tell Kafka clients to connect to 127.0.0.1:9092, whatever --address is");
         }
         if !forward.address().ip().is_loopback() {
             let address = forward.address();
-            session.talk.note(format!(
+            session.ui.note(format!(
                 "warning: anyone who reaches {address} can read and write every topic"
             ));
         }
     }
     // A stop signal is the normal exit, not an error.
     stop_signal().await;
-    session.talk.note("forwarding ended");
+    session.ui.note("forwarding ended");
     Ok(())
 }
 
@@ -72,7 +72,7 @@ async fn open(
     args: Args,
     kubernetes: Kubernetes,
     session: &Session,
-) -> Outcome<(Brokers, Vec<(Forward, u16)>, Chosen)> {
+) -> Outcome<(Brokers, Vec<(Forward, u16)>, ReadyPod)> {
     let namespace = kubernetes.namespace(session.namespace_flag());
     let cluster = kubernetes
         .cluster(&namespace, args.cluster.as_deref())
@@ -92,9 +92,9 @@ async fn open(
     for (from, to) in ports {
         let Some(from) = from else { continue };
         let listener = listen(&args.address, from, to).await?;
-        let (talk, full_name) = (session.talk, brokers.full_name());
-        let tell = move |news| talk.note(describe(&news, &full_name, to));
-        let forward = Forward::start(brokers.clone(), listener, to, pod.clone(), tell)?;
+        let (ui, full_name) = (session.ui, brokers.full_name());
+        let notify = move |event| ui.note(describe(&event, &full_name, to));
+        let forward = Forward::start(brokers.clone(), listener, to, pod.clone(), notify)?;
         forwards.push((forward, to));
     }
     Ok((brokers, forwards, pod))
@@ -129,7 +129,7 @@ async fn listen(address: &str, port: u16, to: u16) -> Outcome<TcpListener> {
 }
 
 /// Formats an address, with `localhost` for 127.0.0.1.
-fn show(address: SocketAddr) -> String {
+fn format_address(address: SocketAddr) -> String {
     match address.ip() == Ipv4Addr::LOCALHOST {
         true => format!("localhost:{}", address.port()),
         false => address.to_string(),
@@ -137,7 +137,7 @@ fn show(address: SocketAddr) -> String {
 }
 
 /// Returns a suffix naming the port's protocol, empty for the gRPC port.
-fn purpose(to: u16) -> &'static str {
+fn protocol_suffix(to: u16) -> &'static str {
     match to {
         CLIENT_PORT => "",
         KAFKA_PORT => " (Kafka)",
@@ -145,12 +145,12 @@ fn purpose(to: u16) -> &'static str {
     }
 }
 
-fn describe(news: &News, cluster: &str, to: u16) -> String {
-    let port = purpose(to);
-    match (news, news.trouble()) {
-        (_, Some(trouble)) => trouble,
+fn describe(event: &ForwardEvent, cluster: &str, to: u16) -> String {
+    let port = protocol_suffix(to);
+    match (event, event.error_message()) {
+        (_, Some(problem)) => problem,
         (
-            News::Moved {
+            ForwardEvent::Moved {
                 pod,
                 replaced: true,
             },
@@ -158,7 +158,7 @@ fn describe(news: &News, cluster: &str, to: u16) -> String {
         ) => {
             format!("forwarding to the new pod {pod} of Cluster {cluster} now{port}")
         }
-        (News::Moved { pod, .. }, None) => {
+        (ForwardEvent::Moved { pod, .. }, None) => {
             format!("forwarding to pod {pod} of Cluster {cluster} now{port}")
         }
         (other, None) => format!("{other:?}"),
@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_port_in_use_names_the_way_out() {
+    async fn port_in_use_error_suggests_a_fix() {
         let taken = TcpListener::bind(("127.0.0.1", 0)).await.unwrap();
         let port = taken.local_addr().unwrap().port();
         let failure = listen("127.0.0.1", port, CLIENT_PORT).await.unwrap_err();
@@ -186,8 +186,11 @@ mod tests {
     }
 
     #[test]
-    fn the_address_is_shown_as_people_write_it() {
-        assert_eq!(show(([127, 0, 0, 1], 7650).into()), "localhost:7650");
-        assert_eq!(show(([0, 0, 0, 0], 7650).into()), "0.0.0.0:7650");
+    fn loopback_address_is_formatted_as_localhost() {
+        assert_eq!(
+            format_address(([127, 0, 0, 1], 7650).into()),
+            "localhost:7650"
+        );
+        assert_eq!(format_address(([0, 0, 0, 0], 7650).into()), "0.0.0.0:7650");
     }
 }

@@ -11,13 +11,13 @@ use serde_json::json;
 use super::AllArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::kubernetes::lease::{Operator, operators};
-use crate::kubernetes::{Kubernetes, Refusal};
+use crate::kubernetes::{ApiError, Kubernetes};
 use crate::output::line;
 use crate::session::Session;
-use crate::units::{show_age, show_many};
+use crate::units::{format_age, pluralize};
 
 /// Maximum attempts to remove one finalizer when the patch conflicts with concurrent updates.
-const ATTEMPTS: usize = 5;
+const ATTEMPTS_MAX: usize = 5;
 
 /// Remove finalizers that block deletion after the operator is gone
 #[derive(Debug, clap::Args)]
@@ -41,14 +41,14 @@ pub(super) struct Args {
 
 /// A resource that carries our finalizer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Stuck {
+struct StuckResource {
     kind: Kind,
     namespace: String,
     name: String,
     /// `None` if it is not being deleted.
     deleted_at: Option<Timestamp>,
     /// Finalizers of other controllers.
-    others: Vec<String>,
+    other_finalizers: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,14 +73,14 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
     stuck.extend(find::<Topic>(kubernetes, namespace.as_deref(), Kind::Topic, args.all).await?);
     stuck.extend(find::<Cluster>(kubernetes, namespace.as_deref(), Kind::Cluster, args.all).await?);
     if stuck.is_empty() {
-        let place = namespace.map_or("any namespace".into(), |name| format!("namespace {name}"));
+        let scope = namespace.map_or("any namespace".into(), |name| format!("namespace {name}"));
         let what = match args.all {
             true => "carries a finalizer of Headwater",
             false => "is being deleted and waits for the operator",
         };
         session
-            .talk
-            .note(format!("no Topic and no Cluster in {place} {what}"));
+            .ui
+            .note(format!("no Topic and no Cluster in {scope} {what}"));
         return Ok(());
     }
     let now = Timestamp::now();
@@ -88,19 +88,19 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
         line(&resource.describe(now))?;
     }
     // Without permission to read Leases, the warning is skipped.
-    let acting = operators(kubernetes).await.unwrap_or_default();
-    for operator in acting.iter().filter(|operator| operator.acts) {
-        session.talk.note(warning(operator));
+    let known_operators = operators(kubernetes).await.unwrap_or_default();
+    for operator in known_operators.iter().filter(|operator| operator.acts) {
+        session.ui.note(warning(operator));
     }
     if args.dry_run {
-        session.talk.note("nothing was changed (--dry-run)");
+        session.ui.note("nothing was changed (--dry-run)");
         return Ok(());
     }
-    let question = format!(
+    let prompt = format!(
         "Remove the finalizer from {}? The data stays.",
-        show_many(stuck.len(), "resource")
+        pluralize(stuck.len(), "resource")
     );
-    session.talk.confirm(&question, args.yes)?;
+    session.ui.confirm(&prompt, args.yes)?;
     release(kubernetes, session, &stuck).await
 }
 
@@ -117,7 +117,7 @@ async fn find<K>(
     namespace: Option<&str>,
     kind: Kind,
     all: bool,
-) -> Outcome<Vec<Stuck>>
+) -> Outcome<Vec<StuckResource>>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
     K: Clone + std::fmt::Debug + DeserializeOwned,
@@ -126,14 +126,14 @@ where
     let params = ListParams::default();
     // List metadata only, so that a resource this version cannot deserialize is still released.
     let request = api.list_metadata(&params);
-    match kubernetes.ask(&format!("list {kind:?}s"), request).await {
+    match kubernetes.call(&format!("list {kind:?}s"), request).await {
         Ok(list) => {
             let metadata = list.items.iter().map(|object| &object.metadata);
             Ok(select(metadata, kind, all))
         }
         // The CRD is not installed, so there are no such resources.
-        Err(refusal) if refusal.missing => Ok(Vec::new()),
-        Err(refusal) => Err(refusal.failure),
+        Err(api_error) if api_error.missing => Ok(Vec::new()),
+        Err(api_error) => Err(api_error.failure),
     }
 }
 
@@ -143,24 +143,24 @@ fn select<'a>(
     objects: impl IntoIterator<Item = &'a ObjectMeta>,
     kind: Kind,
     all: bool,
-) -> Vec<Stuck> {
+) -> Vec<StuckResource> {
     let ours = |object: &&ObjectMeta| {
         let mut finalizers = object.finalizers.iter().flatten();
         let wanted = all || object.deletion_timestamp.is_some();
         wanted && finalizers.any(|name| name == kind.finalizer())
     };
-    let stuck = |object: &ObjectMeta| Stuck {
+    let stuck = |object: &ObjectMeta| StuckResource {
         kind,
         namespace: object.namespace.clone().unwrap_or_default(),
         name: object.name.clone().unwrap_or_default(),
         deleted_at: object.deletion_timestamp.as_ref().map(|time| time.0),
-        others: without(object, kind.finalizer()),
+        other_finalizers: finalizers_without(object, kind.finalizer()),
     };
     objects.into_iter().filter(ours).map(stuck).collect()
 }
 
 /// Returns the object's finalizers except `finalizer`.
-fn without(object: &ObjectMeta, finalizer: &str) -> Vec<String> {
+fn finalizers_without(object: &ObjectMeta, finalizer: &str) -> Vec<String> {
     let finalizers = object.finalizers.iter().flatten();
     finalizers
         .filter(|name| *name != finalizer)
@@ -168,9 +168,9 @@ fn without(object: &ObjectMeta, finalizer: &str) -> Vec<String> {
         .collect()
 }
 
-impl Stuck {
+impl StuckResource {
     fn describe(&self, now: Timestamp) -> String {
-        let Stuck {
+        let StuckResource {
             kind,
             namespace,
             name,
@@ -179,7 +179,7 @@ impl Stuck {
         let state = match self.deleted_at {
             Some(at) => {
                 let seconds = now.duration_since(at).unsigned_abs();
-                format!("being deleted for {}", show_age(seconds))
+                format!("being deleted for {}", format_age(seconds))
             }
             None => "not being deleted".to_owned(),
         };
@@ -191,22 +191,22 @@ impl Stuck {
             "{kind:?} {namespace}/{name}, {state}: remove {}; {stays}",
             kind.finalizer()
         );
-        if !self.others.is_empty() {
-            let others = self.others.join(", ");
+        if !self.other_finalizers.is_empty() {
+            let others = self.other_finalizers.join(", ");
             text.push_str(&format!("; other finalizers remain: {others}"));
         }
         text
     }
 }
 
-async fn release(kubernetes: &Kubernetes, session: &Session, stuck: &[Stuck]) -> Outcome {
+async fn release(kubernetes: &Kubernetes, session: &Session, stuck: &[StuckResource]) -> Outcome {
     let mut failures = Vec::new();
     for resource in stuck {
         let released = match resource.kind {
             Kind::Topic => release_one::<Topic>(kubernetes, resource).await,
             Kind::Cluster => release_one::<Cluster>(kubernetes, resource).await,
         };
-        let Stuck {
+        let StuckResource {
             kind,
             namespace,
             name,
@@ -214,9 +214,9 @@ async fn release(kubernetes: &Kubernetes, session: &Session, stuck: &[Stuck]) ->
         } = resource;
         match released {
             Ok(()) => session
-                .talk
+                .ui
                 .note(format!("{kind:?} {namespace}/{name} is released")),
-            Err(refusal) => failures.push(refusal.failure),
+            Err(api_error) => failures.push(api_error.failure),
         }
     }
     let (failed, total) = (failures.len(), stuck.len());
@@ -228,8 +228,8 @@ async fn release(kubernetes: &Kubernetes, session: &Session, stuck: &[Stuck]) ->
         true => Exit::Partial,
         false => first.exit,
     };
-    let why = first.why.map(|why| format!("{}: {why}", first.what));
-    let failure = failure.exit(exit).why(why.unwrap_or(first.what));
+    let why = first.why.map(|why| format!("{}: {why}", first.summary));
+    let failure = failure.exit(exit).why(why.unwrap_or(first.summary));
     Err(match first.fix {
         Some(fix) => failure.fix(fix),
         None => failure.fix("run the same command again"),
@@ -237,34 +237,36 @@ async fn release(kubernetes: &Kubernetes, session: &Session, stuck: &[Stuck]) ->
 }
 
 /// Removes the finalizer, retrying on conflicts.
-async fn release_one<K>(kubernetes: &Kubernetes, stuck: &Stuck) -> Result<(), Refusal>
+async fn release_one<K>(kubernetes: &Kubernetes, stuck: &StuckResource) -> Result<(), ApiError>
 where
     K: Resource<DynamicType = (), Scope = NamespaceResourceScope>,
     K: Clone + std::fmt::Debug + DeserializeOwned,
 {
     let api = kubernetes.api::<K>(Some(&stuck.namespace));
-    let doing = format!(
+    let action = format!(
         "release {:?} {}/{}",
         stuck.kind, stuck.namespace, stuck.name
     );
     let mut attempt = 1;
     loop {
-        let read = kubernetes.ask(&doing, api.get_metadata(&stuck.name)).await;
+        let read = kubernetes
+            .call(&action, api.get_metadata(&stuck.name))
+            .await;
         let object: PartialObjectMeta<K> = match read {
-            Err(refusal) if refusal.missing => return Ok(()),
+            Err(api_error) if api_error.missing => return Ok(()),
             read => read?,
         };
         // `resourceVersion` makes the patch conditional, so a concurrently added finalizer is not
         // lost.
         let patch = Patch::Merge(json!({"metadata": {
-            "finalizers": without(&object.metadata, stuck.kind.finalizer()),
+            "finalizers": finalizers_without(&object.metadata, stuck.kind.finalizer()),
             "resourceVersion": object.resource_version(),
         }}));
         let params = PatchParams::default();
         let patched = api.patch_metadata(&stuck.name, &params, &patch);
-        match kubernetes.ask(&doing, patched).await {
-            Err(refusal) if refusal.conflict && attempt < ATTEMPTS => attempt += 1,
-            Err(refusal) if refusal.missing => return Ok(()),
+        match kubernetes.call(&action, patched).await {
+            Err(api_error) if api_error.conflict && attempt < ATTEMPTS_MAX => attempt += 1,
+            Err(api_error) if api_error.missing => return Ok(()),
             patched => return patched.map(drop),
         }
     }
@@ -284,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_being_deleted_and_carries_our_finalizer_is_stuck() {
+    fn only_deleted_resources_with_our_finalizer_are_stuck() {
         let objects = [
             object("stuck", true, &[TOPIC_FINALIZER]),
             object("alive", false, &[TOPIC_FINALIZER]),
@@ -302,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn finalizers_of_others_stay_and_are_named() {
+    fn other_finalizers_are_kept_and_listed() {
         let objects = [object("a", true, &["other.dev/x", CLUSTER_FINALIZER])];
         let stuck = select(&objects, Kind::Cluster, false);
         assert_eq!(

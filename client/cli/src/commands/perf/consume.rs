@@ -5,13 +5,13 @@ use std::time::Instant;
 use headwater_client::{Client, Position};
 
 use super::load::{Limit, Pace, Values, send};
-use super::produce::empty;
+use super::produce::empty_report;
 use super::report::Report;
 use super::topic::PerfTopic;
 use super::{RecordArgs, ReportFormat, TopicArgs, failed};
 use crate::failure::Outcome;
 use crate::session::Session;
-use crate::units::{parse_count, show_count};
+use crate::units::{format_count, parse_count};
 
 /// Read records as fast as possible
 #[derive(Debug, clap::Args)]
@@ -47,7 +47,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let (client, target) = session.connect("measure").await?;
     let topic = PerfTopic::open(&args.topic, &client, &target).await?;
     let report = topic
-        .during(&client, session, async |topic| {
+        .run_and_clean_up(&client, session, async |topic| {
             if args.topic.topic.is_none() {
                 fill(&args, &client, topic, session).await?;
             }
@@ -71,26 +71,27 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
                 }
             }
             let elapsed = started.elapsed();
-            let opened = if args.raw {
+            let setup = if args.raw {
                 "batches as stored"
             } else {
                 "records opened"
             };
             let report = Report {
-                setup: opened.to_owned(),
+                setup: setup.to_owned(),
                 record_bytes: bytes.checked_div(records).unwrap_or(0),
-                ..empty("consume", topic, &args.record)
+                ..empty_report("consume", topic, &args.record)
             };
-            Ok(report.rates(records, bytes, elapsed))
+            Ok(report.with_totals(records, bytes, elapsed))
         })
         .await?;
     report.print(args.output)
 }
 
 async fn fill(args: &Args, client: &Client, topic: &PerfTopic, session: &Session) -> Outcome {
-    session
-        .talk
-        .note(format!("writing {} records first", show_count(args.count)));
+    session.ui.note(format!(
+        "writing {} records first",
+        format_count(args.count)
+    ));
     let producer = client
         .producer(args.record.producer_config())
         .map_err(failed)?;

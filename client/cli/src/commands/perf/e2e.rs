@@ -9,17 +9,17 @@ use headwater_client::{Consumer, Position};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use super::load::{Limit, Measured, Pace, STAMP_BYTES, Values, histogram, note, send};
-use super::produce::{empty, rate};
+use super::load::{Limit, Measurement, Pace, STAMP_BYTES, Values, histogram, record_latency, send};
+use super::produce::{empty_report, parse_rate};
 use super::report::{Latency, Report};
 use super::topic::PerfTopic;
-use super::{RecordArgs, ReportFormat, SpanArgs, TopicArgs, failed};
+use super::{RecordArgs, ReportFormat, RunLengthArgs, TopicArgs, failed};
 use crate::failure::{Exit, Failure, Outcome};
 use crate::session::Session;
-use crate::units::show_count;
+use crate::units::format_count;
 
 /// Records not read back within this time after the last send count as lost.
-const PATIENCE: Duration = Duration::from_secs(10);
+const READ_BACK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Send and read
 #[derive(Debug, clap::Args)]
@@ -34,9 +34,9 @@ pub(crate) struct Args {
     #[command(flatten)]
     record: RecordArgs,
     #[command(flatten)]
-    span: SpanArgs,
+    span: RunLengthArgs,
     /// Records per second, open loop
-    #[arg(long, value_name = "N", default_value = "1000", value_parser = rate)]
+    #[arg(long, value_name = "N", default_value = "1000", value_parser = parse_rate)]
     rate: u64,
     /// Number of consumers; each reads every record
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=1000))]
@@ -56,7 +56,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let (client, target) = session.connect("measure").await?;
     let topic = PerfTopic::open(&args.topic, &client, &target).await?;
     let report = topic
-        .during(&client, session, async |topic| {
+        .run_and_clean_up(&client, session, async |topic| {
             let producer = client
                 .producer(args.record.producer_config())
                 .map_err(failed)?;
@@ -79,22 +79,22 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
                     in_flight: None,
                 };
                 let sending = send(&producer, &topic.name, pace, limit, value);
-                meet(sending, &mut consumers, load).await
+                send_and_consume(sending, &mut consumers, load).await
             };
             load(1, Limit::Time(args.span.warm_up)).await?;
             let (records, latency, elapsed) = load(2, args.span.limit()).await?;
             let report = Report {
                 rate_target: Some(args.rate),
                 readers: Some(args.readers),
-                latency_us: Latency::of(&latency),
-                ..empty("e2e", topic, &args.record)
+                latency_us: Latency::from_histogram(&latency),
+                ..empty_report("e2e", topic, &args.record)
             };
-            Ok(report.rates(records, records * args.record.record_size, elapsed))
+            Ok(report.with_totals(records, records * args.record.record_size, elapsed))
         })
         .await?;
     if report.fell_behind() {
         session
-            .talk
+            .ui
             .note("the load fell behind its rate; lower --rate");
     }
     report.print(args.output)
@@ -121,8 +121,8 @@ impl Load {
     }
 
     /// Returns the record's index and due time if the value belongs to this run.
-    /// [`is_whole`](Load::is_whole) checks its content.
-    fn stamp(&self, value: &[u8]) -> Option<(u64, Instant)> {
+    /// [`is_intact`](Load::is_intact) checks its content.
+    fn parse_stamp(&self, value: &[u8]) -> Option<(u64, Instant)> {
         let bytes: [u8; STAMP_BYTES] = value.get(..STAMP_BYTES)?.try_into().ok()?;
         let stamp = u128::from_be_bytes(bytes);
         let (head, nanos) = ((stamp >> 64) as u64, stamp as u64);
@@ -131,15 +131,15 @@ impl Load {
             .then(|| (index, self.origin + Duration::from_nanos(nanos)))
     }
 
-    fn is_whole(&self, index: u64, value: &[u8]) -> bool {
+    fn is_intact(&self, index: u64, value: &[u8]) -> bool {
         let sent = self.values.plain(index);
         value.get(STAMP_BYTES..) == Some(sent.get(STAMP_BYTES..).unwrap_or_default())
     }
 }
 
 /// Consumes while the load is sent, until every reader has received every record.
-async fn meet(
-    sending: impl Future<Output = Outcome<Measured>>,
+async fn send_and_consume(
+    sending: impl Future<Output = Outcome<Measurement>>,
     consumers: &mut Vec<Consumer>,
     load: Load,
 ) -> Outcome<(u64, Histogram<u64>, Duration)> {
@@ -185,25 +185,25 @@ impl Reader {
 
     /// Reads until all records have arrived. `sent` provides the total once sending ends.
     async fn read(mut self, mut sent: watch::Receiver<Option<u64>>) -> Outcome<Reader> {
-        let mut give_up = tokio::time::Instant::now();
-        let mut wanted = None;
-        while wanted.is_none_or(|wanted| self.latency.len() < wanted) {
+        let mut deadline = tokio::time::Instant::now();
+        let mut expected = None;
+        while expected.is_none_or(|expected| self.latency.len() < expected) {
             tokio::select! {
-                changed = sent.changed(), if wanted.is_none() => {
+                changed = sent.changed(), if expected.is_none() => {
                     changed.map_err(|_| Failure::new("the load has stopped"))?;
-                    wanted = *sent.borrow();
-                    give_up = tokio::time::Instant::now() + PATIENCE;
+                    expected = *sent.borrow();
+                    deadline = tokio::time::Instant::now() + READ_BACK_TIMEOUT;
                 }
                 batch = self.consumer.next_batch() => {
                     let now = Instant::now();
                     for record in batch.map_err(failed)?.iter().flat_map(|batch| &batch.records) {
-                        self.take(record.value.as_deref().unwrap_or_default(), now)?;
+                        self.verify(record.value.as_deref().unwrap_or_default(), now)?;
                     }
                 }
-                () = tokio::time::sleep_until(give_up), if wanted.is_some() => {
-                    let (read, sent) = (self.latency.len(), wanted.unwrap_or_default());
+                () = tokio::time::sleep_until(deadline), if expected.is_some() => {
+                    let (read, sent) = (self.latency.len(), expected.unwrap_or_default());
                     return Err(Failure::new("not every record came back")
-                        .why(format!("{} of {} were read", show_count(read), show_count(sent)))
+                        .why(format!("{} of {} were read", format_count(read), format_count(sent)))
                         .fix("run `headwater cluster health`")
                         .exit(Exit::Partial));
                 }
@@ -213,23 +213,23 @@ impl Reader {
     }
 
     /// Records a value's latency. Fails if it is a duplicate or corrupted.
-    fn take(&mut self, value: &[u8], now: Instant) -> Outcome {
-        let Some((index, due)) = self.load.stamp(value) else {
+    fn verify(&mut self, value: &[u8], now: Instant) -> Outcome {
+        let Some((index, due)) = self.load.parse_stamp(value) else {
             return Ok(());
         };
-        let place = usize::try_from(index).unwrap_or(usize::MAX);
-        if self.seen.len() <= place {
-            self.seen.resize(place + 1, false);
+        let position = usize::try_from(index).unwrap_or(usize::MAX);
+        if self.seen.len() <= position {
+            self.seen.resize(position + 1, false);
         }
-        if std::mem::replace(&mut self.seen[place], true) {
+        if std::mem::replace(&mut self.seen[position], true) {
             return Err(Failure::new(format!("record {index} was received twice")));
         }
-        if !self.load.is_whole(index, value) {
+        if !self.load.is_intact(index, value) {
             return Err(Failure::new(format!(
                 "record {index} differs from what was sent"
             )));
         }
-        note(&mut self.latency, now.saturating_duration_since(due));
+        record_latency(&mut self.latency, now.saturating_duration_since(due));
         Ok(())
     }
 }
@@ -247,26 +247,26 @@ mod tests {
     }
 
     #[test]
-    fn a_stamp_tells_its_run_its_number_and_when_it_was_due() {
+    fn stamp_encodes_run_index_and_due_time() {
         let load = load(2);
         let due = load.origin + Duration::from_nanos(123_456_789);
         let value = load.value(7, due);
-        assert_eq!(load.stamp(&value), Some((7, due)));
+        assert_eq!(load.parse_stamp(&value), Some((7, due)));
         let other = Load {
             run: 1,
             ..load.clone()
         };
-        assert_eq!(other.stamp(&value), None);
-        assert_eq!(load.stamp(b"short"), None);
+        assert_eq!(other.parse_stamp(&value), None);
+        assert_eq!(load.parse_stamp(b"short"), None);
     }
 
     #[test]
-    fn a_value_that_was_changed_is_found_out() {
+    fn corrupted_value_is_detected() {
         let load = load(1);
         let mut value = load.value(7, load.origin).to_vec();
-        assert!(load.is_whole(7, &value));
-        assert!(!load.is_whole(8, &value));
+        assert!(load.is_intact(7, &value));
+        assert!(!load.is_intact(8, &value));
         value[50] ^= 1;
-        assert!(!load.is_whole(7, &value));
+        assert!(!load.is_intact(7, &value));
     }
 }

@@ -19,7 +19,7 @@ use crate::failure::{Failure, Outcome};
 const SAMPLE_EVERY: u64 = 16;
 
 /// Number of pregenerated values, so that generating them is not measured.
-const VALUES: usize = 256;
+const VALUE_POOL_SIZE: usize = 256;
 
 /// Size of the stamp at the start of a value.
 pub(super) const STAMP_BYTES: usize = 16;
@@ -46,7 +46,7 @@ pub(super) struct Pace {
 }
 
 /// The result of a run.
-pub(super) struct Measured {
+pub(super) struct Measurement {
     /// Number of records sent and acknowledged.
     pub(super) records: u64,
     /// From the first due time to the last acknowledgement.
@@ -60,7 +60,7 @@ pub(super) fn histogram() -> Histogram<u64> {
     Histogram::new_with_bounds(1, LATENCY_NS_MAX, 3).expect("the bounds are valid")
 }
 
-pub(super) fn note(latency: &mut Histogram<u64>, took: Duration) {
+pub(super) fn record_latency(latency: &mut Histogram<u64>, took: Duration) {
     let nanos = u64::try_from(took.as_nanos()).unwrap_or(u64::MAX);
     latency.saturating_record(nanos.max(1));
 }
@@ -83,7 +83,7 @@ impl Values {
                 [(state >> 58) as usize]
         };
         // Large values come from a smaller pool.
-        let count = VALUES.min((64 << 20) / size.max(1)).max(1);
+        let count = VALUE_POOL_SIZE.min((64 << 20) / size.max(1)).max(1);
         let pool = (0..count)
             .map(|_| (0..size).map(|_| byte()).collect())
             .collect();
@@ -105,7 +105,7 @@ impl Values {
     }
 }
 
-struct Flight {
+struct InFlightRecord {
     due: Instant,
     delivery: Delivery,
     _permit: Option<OwnedSemaphorePermit>,
@@ -119,16 +119,16 @@ pub(super) async fn send(
     pace: Pace,
     limit: Limit,
     value: impl FnMut(u64, Instant) -> Bytes + Send + 'static,
-) -> Outcome<Measured> {
-    let (sender, mut flights) = mpsc::unbounded_channel();
+) -> Outcome<Measurement> {
+    let (sender, mut in_flight) = mpsc::unbounded_channel();
     let start = Instant::now();
-    let thread = Thread {
+    let thread = LoadThread {
         producer: producer.clone(),
         topic: topic.into(),
         pace,
         limit,
         start,
-        flights: sender,
+        in_flight: sender,
     };
     let handle = tokio::runtime::Handle::current();
     let sending = tokio::task::spawn_blocking(move || thread.run(&handle, value));
@@ -137,9 +137,9 @@ pub(super) async fn send(
     let mut open = true;
     while open || !waiting.is_empty() {
         tokio::select! {
-            flight = flights.recv(), if open => match flight {
+            record = in_flight.recv(), if open => match record {
                 None => open = false,
-                Some(Flight { due, delivery, _permit }) => waiting.push(async move {
+                Some(InFlightRecord { due, delivery, _permit }) => waiting.push(async move {
                     let outcome = delivery.await;
                     drop(_permit);
                     (due.elapsed(), outcome)
@@ -147,7 +147,7 @@ pub(super) async fn send(
             },
             Some((took, outcome)) = waiting.next(), if !waiting.is_empty() => {
                 outcome.map_err(failed)?;
-                note(&mut latency, took);
+                record_latency(&mut latency, took);
             }
         }
     }
@@ -155,23 +155,23 @@ pub(super) async fn send(
         .await
         .map_err(|error| Failure::new("the load has stopped").why(error.to_string()))??;
     producer.flush().await.map_err(failed)?;
-    Ok(Measured {
+    Ok(Measurement {
         records,
         elapsed: start.elapsed(),
         latency,
     })
 }
 
-struct Thread {
+struct LoadThread {
     producer: Producer,
     topic: Arc<str>,
     pace: Pace,
     limit: Limit,
     start: Instant,
-    flights: mpsc::UnboundedSender<Flight>,
+    in_flight: mpsc::UnboundedSender<InFlightRecord>,
 }
 
-impl Thread {
+impl LoadThread {
     /// Runs on a dedicated thread, because the runtime's timers have only millisecond resolution.
     fn run(
         self,
@@ -182,7 +182,7 @@ impl Thread {
             .pace
             .in_flight
             .map(|count| Arc::new(Semaphore::new(count)));
-        let every = match self.pace {
+        let sample_interval = match self.pace {
             Pace {
                 per_second: None,
                 in_flight: None,
@@ -191,7 +191,7 @@ impl Thread {
         };
         let (mut index, mut due) = (0, self.start);
         loop {
-            let measured = index % every == 0;
+            let measured = index % sample_interval == 0;
             let permit = permits.as_ref().map(|permits| {
                 handle
                     .block_on(permits.clone().acquire_owned())
@@ -222,8 +222,8 @@ impl Thread {
             // Unsampled records are not tracked. `flush` reports their failures.
             if measured
                 && self
-                    .flights
-                    .send(Flight {
+                    .in_flight
+                    .send(InFlightRecord {
                         due,
                         delivery,
                         _permit: permit,
@@ -260,10 +260,10 @@ mod tests {
     }
 
     #[test]
-    fn latencies_beyond_the_bounds_are_kept_at_the_bounds() {
+    fn out_of_range_latencies_are_clamped() {
         let mut latency = histogram();
-        note(&mut latency, Duration::ZERO);
-        note(&mut latency, Duration::from_secs(86_400));
+        record_latency(&mut latency, Duration::ZERO);
+        record_latency(&mut latency, Duration::from_secs(86_400));
         assert_eq!(latency.len(), 2);
     }
 }

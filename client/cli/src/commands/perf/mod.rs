@@ -82,7 +82,7 @@ pub(crate) struct RecordArgs {
 
 /// Flags for the length of a run.
 #[derive(Clone, Debug, clap::Args)]
-pub(crate) struct SpanArgs {
+pub(crate) struct RunLengthArgs {
     /// Duration of the run [default: 10s]
     #[arg(long, value_name = "TIME", value_parser = parse_duration, conflicts_with = "count")]
     duration: Option<Duration>,
@@ -94,7 +94,7 @@ pub(crate) struct SpanArgs {
     warm_up: Duration,
 }
 
-impl SpanArgs {
+impl RunLengthArgs {
     fn limit(&self) -> Limit {
         match self.count {
             Some(count) => Limit::Count(count),

@@ -3,10 +3,10 @@
 use super::load::{Limit, Pace, Values, send};
 use super::report::{Latency, Report};
 use super::topic::PerfTopic;
-use super::{RecordArgs, ReportFormat, SpanArgs, TopicArgs, failed};
+use super::{RecordArgs, ReportFormat, RunLengthArgs, TopicArgs, failed};
 use crate::failure::Outcome;
 use crate::session::Session;
-use crate::units::{parse_count, show_bytes, show_duration};
+use crate::units::{format_bytes, format_duration, parse_count};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -24,12 +24,12 @@ pub(crate) struct Args {
     #[command(flatten)]
     record: RecordArgs,
     #[command(flatten)]
-    span: SpanArgs,
+    span: RunLengthArgs,
     /// Records per second, open loop [default: as fast as possible]
-    #[arg(long, value_name = "N", value_parser = rate)]
+    #[arg(long, value_name = "N", value_parser = parse_rate)]
     rate: Option<u64>,
     /// Maximum unacknowledged records
-    #[arg(long, value_name = "N", value_parser = in_flight)]
+    #[arg(long, value_name = "N", value_parser = parse_in_flight)]
     in_flight: Option<usize>,
     /// Report format: text or json
     #[arg(
@@ -43,14 +43,14 @@ pub(crate) struct Args {
 }
 
 /// Parses a rate, which must be at least 1.
-pub(super) fn rate(text: &str) -> Result<u64, String> {
+pub(super) fn parse_rate(text: &str) -> Result<u64, String> {
     match parse_count(text)? {
         0 => Err("a rate of 0 would never send anything".to_owned()),
         rate => Ok(rate),
     }
 }
 
-fn in_flight(text: &str) -> Result<usize, String> {
+fn parse_in_flight(text: &str) -> Result<usize, String> {
     match parse_count(text)? {
         count @ 1..=1_000_000 => Ok(count as usize),
         _ => Err("it must be between 1 and 1,000,000".to_owned()),
@@ -61,7 +61,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let (client, target) = session.connect("measure").await?;
     let topic = PerfTopic::open(&args.topic, &client, &target).await?;
     let report = topic
-        .during(&client, session, async |topic| {
+        .run_and_clean_up(&client, session, async |topic| {
             let producer = client
                 .producer(args.record.producer_config())
                 .map_err(failed)?;
@@ -82,15 +82,15 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
             let report = Report {
                 in_flight_max: args.in_flight,
                 rate_target: args.rate,
-                latency_us: Latency::of(&measured.latency),
-                ..empty("produce", topic, &args.record)
+                latency_us: Latency::from_histogram(&measured.latency),
+                ..empty_report("produce", topic, &args.record)
             };
             let bytes = measured.records * args.record.record_size;
-            Ok(report.rates(measured.records, bytes, measured.elapsed))
+            Ok(report.with_totals(measured.records, bytes, measured.elapsed))
         })
         .await?;
     if report.fell_behind() {
-        session.talk.note(
+        session.ui.note(
             "the load fell behind its rate: latencies count from when records were due, so they \
              grow for as long as it lasts; lower --rate to see what can be sustained",
         );
@@ -99,11 +99,11 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
 }
 
 /// Returns a report with the setup filled in and no results.
-pub(super) fn empty(kind: &'static str, topic: &PerfTopic, record: &RecordArgs) -> Report {
+pub(super) fn empty_report(kind: &'static str, topic: &PerfTopic, record: &RecordArgs) -> Report {
     let acks = format!("{:?}", record.acks).to_lowercase();
     let compression = format!("{:?}", record.compression).to_lowercase();
-    let batch = show_bytes(record.batch_size);
-    let linger = show_duration(record.linger);
+    let batch = format_bytes(record.batch_size);
+    let linger = format_duration(record.linger);
     Report {
         kind,
         topic: topic.name.clone(),

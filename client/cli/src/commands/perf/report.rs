@@ -7,8 +7,8 @@ use serde::Serialize;
 
 use super::ReportFormat;
 use crate::failure::Outcome;
-use crate::output::{facts, line};
-use crate::units::{show_bytes, show_count, show_duration, show_many};
+use crate::output::{key_values, line};
+use crate::units::{format_bytes, format_count, format_duration, pluralize};
 
 /// The results of one measurement. Field names give the units.
 #[derive(Debug, Serialize)]
@@ -50,7 +50,7 @@ pub(super) struct Latency {
 
 impl Latency {
     /// Computes percentiles from a histogram in nanoseconds. Returns `None` if it is empty.
-    pub(super) fn of(histogram: &Histogram<u64>) -> Option<Latency> {
+    pub(super) fn from_histogram(histogram: &Histogram<u64>) -> Option<Latency> {
         if histogram.is_empty() {
             return None;
         }
@@ -70,7 +70,7 @@ impl Latency {
 
 impl Report {
     /// Sets the totals and the rates derived from them.
-    pub(super) fn rates(mut self, records: u64, bytes: u64, elapsed: Duration) -> Report {
+    pub(super) fn with_totals(mut self, records: u64, bytes: u64, elapsed: Duration) -> Report {
         let seconds = elapsed.as_secs_f64().max(1e-9);
         self.records = records;
         self.bytes = bytes;
@@ -96,9 +96,9 @@ impl Report {
     }
 
     fn text(&self) -> String {
-        let elapsed = show_duration(Duration::from_secs_f64(self.elapsed_s));
+        let elapsed = format_duration(Duration::from_secs_f64(self.elapsed_s));
         let target = match self.rate_target {
-            Some(target) => format!("  (of {} asked for)", show_count(target)),
+            Some(target) => format!("  (of {} asked for)", format_count(target)),
             None => String::new(),
         };
         let mut lines = vec![
@@ -108,36 +108,36 @@ impl Report {
                 format!(
                     "{} with {}",
                     self.topic,
-                    show_many(self.partitions, "partition")
+                    pluralize(self.partitions, "partition")
                 ),
             ),
             (
                 "records",
                 format!(
                     "{} of {} in {elapsed}",
-                    show_count(self.records),
-                    show_bytes(self.record_bytes)
+                    format_count(self.records),
+                    format_bytes(self.record_bytes)
                 ),
             ),
             (
                 "rate",
                 format!(
                     "{}/s, {:.1} MiB/s{target}",
-                    show_count(self.records_per_s as u64),
+                    format_count(self.records_per_s as u64),
                     self.mib_per_s
                 ),
             ),
         ];
         if let Some(readers) = self.readers.filter(|readers| 1 < *readers) {
             let delivered = self.mib_per_s * f64::from(readers);
-            let all = show_count(self.records_per_s as u64 * u64::from(readers));
+            let all = format_count(self.records_per_s as u64 * u64::from(readers));
             lines.push((
                 "readers",
                 format!("{readers}, together {all}/s, {delivered:.1} MiB/s"),
             ));
         }
         if let Some(latency) = &self.latency_us {
-            let time = |micros: f64| show_duration(Duration::from_nanos((micros * 1e3) as u64));
+            let time = |micros: f64| format_duration(Duration::from_nanos((micros * 1e3) as u64));
             lines.push((
                 "latency",
                 format!(
@@ -150,9 +150,9 @@ impl Report {
                     time(latency.max),
                 ),
             ));
-            lines.push(("", format!("of {}", show_many(latency.samples, "record"))));
+            lines.push(("", format!("of {}", pluralize(latency.samples, "record"))));
         }
-        facts(&lines)
+        key_values(&lines)
     }
 }
 
@@ -178,21 +178,25 @@ mod tests {
             mib_per_s: 0.0,
             latency_us: None,
         };
-        let report = report.rates(2048, 2048 * 1024, Duration::from_secs(2));
+        let report = report.with_totals(2048, 2048 * 1024, Duration::from_secs(2));
         assert_eq!((report.records_per_s, report.mib_per_s), (1024.0, 1.0));
         assert!(!report.fell_behind());
-        assert!(report.rates(900, 0, Duration::from_secs(1)).fell_behind());
+        assert!(
+            report
+                .with_totals(900, 0, Duration::from_secs(1))
+                .fell_behind()
+        );
     }
 
     #[test]
     fn percentiles_are_in_microseconds() {
         let mut histogram = super::super::load::histogram();
         for millis in 1..=100 {
-            super::super::load::note(&mut histogram, Duration::from_millis(millis));
+            super::super::load::record_latency(&mut histogram, Duration::from_millis(millis));
         }
-        let latency = Latency::of(&histogram).unwrap();
+        let latency = Latency::from_histogram(&histogram).unwrap();
         assert!((latency.p50 - 50_000.0).abs() < 100.0, "{}", latency.p50);
         assert!((latency.max - 100_000.0).abs() < 200.0, "{}", latency.max);
-        assert!(Latency::of(&super::super::load::histogram()).is_none());
+        assert!(Latency::from_histogram(&super::super::load::histogram()).is_none());
     }
 }

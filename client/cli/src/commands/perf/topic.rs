@@ -7,7 +7,7 @@ use super::{TopicArgs, failed};
 use crate::contexts::Target;
 use crate::failure::{Failure, Outcome};
 use crate::session::Session;
-use crate::stop::interrupted;
+use crate::signal::interrupted;
 
 /// Independent of `topics.partitions`, so that measurements of different clusters can be compared.
 const PARTITIONS_DEFAULT: u32 = 6;
@@ -26,7 +26,7 @@ pub(super) struct PerfTopic {
     pub(super) name: String,
     pub(super) partitions: u32,
     /// The topic id, if the topic is temporary and must be deleted.
-    own_id: Option<String>,
+    temporary_id: Option<String>,
 }
 
 impl PerfTopic {
@@ -56,7 +56,7 @@ impl PerfTopic {
             return Ok(PerfTopic {
                 name,
                 partitions,
-                own_id: None,
+                temporary_id: None,
             });
         }
         let name = target.topic(&format!("perf-{}", jiff::Timestamp::now().as_microsecond()));
@@ -66,16 +66,16 @@ impl PerfTopic {
             ..TopicConfig::default()
         };
         let created = admin.create_topic(&name, partitions, config, false).await;
-        let own_id = Some(created.map_err(failed)?.topic_id);
+        let temporary_id = Some(created.map_err(failed)?.topic_id);
         Ok(PerfTopic {
             name,
             partitions,
-            own_id,
+            temporary_id,
         })
     }
 
     /// Runs `measure`, then deletes a temporary topic, even after a failure or Ctrl-C.
-    pub(super) async fn during<T>(
+    pub(super) async fn run_and_clean_up<T>(
         self,
         client: &Client,
         session: &Session,
@@ -85,12 +85,12 @@ impl PerfTopic {
             measured = measure(&self) => measured,
             stopped = interrupted() => Err(stopped),
         };
-        if let Some(id) = &self.own_id {
+        if let Some(id) = &self.temporary_id {
             let deleted: Result<(), Error> =
                 client.admin().delete_topic(&self.name, Some(id)).await;
             if let Err(error) = deleted {
                 session
-                    .talk
+                    .ui
                     .note(format!("topic {} is left behind: {error}", self.name));
             }
         }

@@ -1,7 +1,7 @@
 //! `headwater produce`.
 
-mod caution;
 mod outcome;
+mod precheck;
 pub(crate) mod send;
 
 use std::io::IsTerminal;
@@ -12,17 +12,17 @@ use clap::ValueEnum;
 use encoding_rs::Encoding;
 use headwater_client::{Acks, Compression, Header, ProducerConfig};
 
-use self::caution::Caution;
 use self::outcome::Report;
+use self::precheck::Precheck;
 use self::send::{Defaults, Sender};
 use crate::failure::{Failure, Outcome};
 use crate::records::encoding::Charset;
-use crate::records::form::Form;
-use crate::records::source::{Reading, Source};
+use crate::records::format::InputLayout;
+use crate::records::source::{ReadOptions, Source};
 use crate::records::template::unescape;
-use crate::records::text::Lines;
+use crate::records::text::LineFormat;
 use crate::session::Session;
-use crate::stop::interrupted;
+use crate::signal::interrupted;
 use crate::units::{parse_bytes, parse_count, parse_duration};
 
 const EXAMPLES: &str = "\
@@ -118,7 +118,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "FORMAT", hide_possible_values = true)]
     format: Option<InputFormat>,
     /// Input encoding, such as windows-1252 [default: by byte order mark, else UTF-8]
-    #[arg(long, value_name = "NAME", value_parser = encoding)]
+    #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
     encoding: Option<&'static Encoding>,
     /// Separator between key and value in text input; \t is a tab
     #[arg(long, value_name = "TEXT", value_parser = unescape, allow_hyphen_values = true)]
@@ -130,7 +130,7 @@ pub(crate) struct Args {
     #[arg(short, long, allow_hyphen_values = true)]
     key: Option<String>,
     /// Header of every record; may be repeated
-    #[arg(short = 'H', long = "header", value_name = "NAME=VALUE", value_parser = header, allow_hyphen_values = true)]
+    #[arg(short = 'H', long = "header", value_name = "NAME=VALUE", value_parser = parse_header, allow_hyphen_values = true)]
     headers: Vec<(String, String)>,
     /// Partition of every record [default: by key]
     #[arg(short, long, value_name = "N")]
@@ -163,7 +163,7 @@ pub(crate) struct Args {
     max: Option<u64>,
 }
 
-fn encoding(name: &str) -> Result<&'static Encoding, String> {
+fn parse_encoding(name: &str) -> Result<&'static Encoding, String> {
     let found = Encoding::for_label_no_replacement(name.as_bytes());
     found.ok_or_else(|| {
         "unknown encoding; use utf-8, utf-16le, windows-1252, shift_jis, gb18030 or another \
@@ -172,14 +172,14 @@ fn encoding(name: &str) -> Result<&'static Encoding, String> {
     })
 }
 
-fn header(text: &str) -> Result<(String, String), String> {
+fn parse_header(text: &str) -> Result<(String, String), String> {
     let (name, value) = text.split_once('=').ok_or("write it as NAME=VALUE")?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
 impl Args {
-    fn reading(&self) -> Outcome<Reading> {
-        let format = self.format.unwrap_or_else(|| self.format_by_name());
+    fn read_options(&self) -> Outcome<ReadOptions> {
+        let format = self.format.unwrap_or_else(|| self.infer_format());
         let for_text = [
             ("--key-separator", &self.key_separator),
             ("--null-marker", &self.null_marker),
@@ -201,18 +201,18 @@ impl Args {
                 .why("it is stored byte for byte")
                 .fix("leave --encoding or --format raw out"));
         }
-        let form = match format {
-            InputFormat::Text => Form::Text(Lines {
+        let layout = match format {
+            InputFormat::Text => InputLayout::Text(LineFormat {
                 key_separator: self.key_separator.clone(),
                 null_marker: self.null_marker.clone(),
             }),
-            InputFormat::Ndjson => Form::Ndjson,
-            InputFormat::Json => Form::Json,
-            InputFormat::Raw => Form::Raw,
+            InputFormat::Ndjson => InputLayout::Ndjson,
+            InputFormat::Json => InputLayout::Json,
+            InputFormat::Raw => InputLayout::Raw,
         };
-        let all = Reading::all(form);
-        Ok(Reading {
-            is_guess: self.format.is_none(),
+        let all = ReadOptions::all(layout);
+        Ok(ReadOptions {
+            is_inferred: self.format.is_none(),
             charset: self.encoding.map_or(all.charset, Charset::Named),
             skip: self.skip,
             max: self.max.unwrap_or(u64::MAX),
@@ -221,7 +221,7 @@ impl Args {
     }
 
     /// Infers the format from the file extension. `--key-separator` implies text.
-    fn format_by_name(&self) -> InputFormat {
+    fn infer_format(&self) -> InputFormat {
         let extension = self.file.as_ref().and_then(|path| path.extension());
         let extension = extension.map(|extension| extension.to_ascii_lowercase());
         match extension.as_ref().and_then(|extension| extension.to_str()) {
@@ -234,7 +234,7 @@ impl Args {
 }
 
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
-    let reading = args.reading()?;
+    let options = args.read_options()?;
     if args.rate == Some(0) {
         return Err(Failure::usage("--rate 0 would never send anything")
             .fix("leave --rate out to send as fast as possible"));
@@ -245,10 +245,10 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     };
     let (client, target) = session.connect("send records").await?;
     let topic = target.topic(&args.topic);
-    let doing = format!("send records to {topic}");
-    let failed = |error| Failure::from_client(&doing, &error);
+    let action = format!("send records to {topic}");
+    let failed = |error| Failure::from_client(&action, &error);
     // Look up the topic first, so that a missing one is reported before any input is read.
-    let found = client.admin().get_topic(&topic).await.map_err(failed)?;
+    let topic_info = client.admin().get_topic(&topic).await.map_err(failed)?;
     let config = ProducerConfig::new()
         .acks(args.acks.into())
         .compression(args.compression.into())
@@ -267,48 +267,48 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         key: args.key.map(Bytes::from),
         headers: args.headers.into_iter().map(header).collect(),
     };
-    let is_typed = args.file.is_none() && std::io::stdin().is_terminal();
-    if is_typed {
-        session.talk.note("one record a line; Ctrl-D ends");
+    let is_interactive = args.file.is_none() && std::io::stdin().is_terminal();
+    if is_interactive {
+        session.ui.note("one record a line; Ctrl-D ends");
     }
-    let caution = match args.acks {
+    let precheck = match args.acks {
         AcksArg::None => None,
-        AcksArg::Leader | AcksArg::All => found.effective_config.as_ref().map(Caution::new),
+        AcksArg::Leader | AcksArg::All => topic_info.effective_config.as_ref().map(Precheck::new),
     };
-    let bar = session.talk.progress(source.size_bytes);
-    let (rate, talk) = (args.rate, session.talk);
-    let mut sender = Sender::new(producer, defaults, caution, rate, bar.clone(), talk);
-    let mut handovers = source.start(reading);
-    let (pumped, stopped) = tokio::select! {
-        pumped = sender.pump(&mut handovers) => (pumped, None),
+    let bar = session.ui.progress(source.size_bytes);
+    let (rate, ui) = (args.rate, session.ui);
+    let mut sender = Sender::new(producer, defaults, precheck, rate, bar.clone(), ui);
+    let mut chunks = source.start(options);
+    let (read_result, stopped) = tokio::select! {
+        read_result = sender.send_all(&mut chunks) => (read_result, None),
         stopped = interrupted() => (Ok(()), Some(stopped)),
     };
     let sent = tokio::select! {
-        sent = sender.settle() => sent,
+        sent = sender.finish() => sent,
         // A second interrupt exits without waiting for the outstanding acknowledgements.
         stopped = interrupted() => return Err(stopped),
     };
     bar.finish_and_clear();
     let report = Report {
         topic: &topic,
-        done: match args.acks {
+        verb: match args.acks {
             AcksArg::None => "sent",
             AcksArg::Leader | AcksArg::All => "stored",
         },
         skipped: args.skip,
         sent,
     };
-    match pumped {
+    match read_result {
         // A produce failure takes precedence over an input error.
         _ if report.sent.failure.is_some() => Err(report.failure()),
         Err(failure) => Err(report.explain(failure)),
         Ok(()) => {
-            session.talk.note(report.summary());
+            session.ui.note(report.summary());
             let Some(stopped) = stopped else {
                 return Ok(());
             };
-            if !is_typed && let Some(way_on) = report.way_on() {
-                session.talk.note(way_on);
+            if !is_interactive && let Some(resume_hint) = report.resume_hint() {
+                session.ui.note(resume_hint);
             }
             Err(stopped)
         }
@@ -322,59 +322,63 @@ mod tests {
     use crate::failure::Exit;
     use clap::Parser;
 
-    fn reading(args: &[&str]) -> Outcome<Reading> {
+    fn read_options(args: &[&str]) -> Outcome<ReadOptions> {
         let args = ["headwater", "produce", "t"].iter().chain(args);
         match Cli::try_parse_from(args).unwrap().command {
-            Command::Produce(args) => args.reading(),
+            Command::Produce(args) => args.read_options(),
             other => panic!("{other:?}"),
         }
     }
 
-    fn text(key_separator: Option<&str>) -> Form {
-        Form::Text(Lines {
+    fn text(key_separator: Option<&str>) -> InputLayout {
+        InputLayout::Text(LineFormat {
             key_separator: key_separator.map(str::to_owned),
             null_marker: None,
         })
     }
 
     #[test]
-    fn the_form_of_the_input_follows_the_files_name_unless_it_is_given() {
-        let cases: [(&[&str], Form); 8] = [
+    fn input_format_follows_the_file_extension_unless_specified() {
+        let cases: [(&[&str], InputLayout); 8] = [
             (&[], text(None)),
-            (&["--file", "a.ndjson"], Form::Ndjson),
-            (&["--file", "A.NDJSON"], Form::Ndjson),
-            (&["--file", "a.json"], Form::Json),
+            (&["--file", "a.ndjson"], InputLayout::Ndjson),
+            (&["--file", "A.NDJSON"], InputLayout::Ndjson),
+            (&["--file", "a.json"], InputLayout::Json),
             (&["--file", "a.csv"], text(None)),
             (&["--file", "a.json", "--format", "text"], text(None)),
-            (&["--format", "ndjson"], Form::Ndjson),
-            (&["--file", "a.json", "--format", "raw"], Form::Raw),
+            (&["--format", "ndjson"], InputLayout::Ndjson),
+            (&["--file", "a.json", "--format", "raw"], InputLayout::Raw),
         ];
-        for (args, form) in cases {
-            let reading = reading(args).unwrap();
-            assert_eq!(reading.form, form, "{args:?}");
-            assert_eq!(reading.is_guess, !args.contains(&"--format"), "{args:?}");
+        for (args, layout) in cases {
+            let options = read_options(args).unwrap();
+            assert_eq!(options.layout, layout, "{args:?}");
+            assert_eq!(options.is_inferred, !args.contains(&"--format"), "{args:?}");
         }
     }
 
     #[test]
     fn separators_and_markers_are_for_text_only() {
-        let form = |args| reading(args).unwrap().form;
-        assert_eq!(form(&["--key-separator", ":"]), text(Some(":")));
-        assert_eq!(form(&["--key-separator", r"\t"]), text(Some("\t")));
-        assert_eq!(form(&["--key-separator", "--"]), text(Some("--")));
-        let refused: [&[&str]; 4] = [
+        let layout = |args| read_options(args).unwrap().layout;
+        assert_eq!(layout(&["--key-separator", ":"]), text(Some(":")));
+        assert_eq!(layout(&["--key-separator", r"\t"]), text(Some("\t")));
+        assert_eq!(layout(&["--key-separator", "--"]), text(Some("--")));
+        let rejected: [&[&str]; 4] = [
             &["--key-separator", ":", "--format", "ndjson"],
             &["--null-marker", "", "--format", "json"],
             &["--key-separator", ""],
             &["--encoding", "latin1", "--format", "raw"],
         ];
-        for args in refused {
-            assert_eq!(reading(args).unwrap_err().exit, Exit::Usage, "{args:?}");
+        for args in rejected {
+            assert_eq!(
+                read_options(args).unwrap_err().exit,
+                Exit::Usage,
+                "{args:?}"
+            );
         }
     }
 
     #[test]
-    fn keys_and_headers_may_begin_with_a_minus() {
+    fn keys_and_headers_may_start_with_a_dash() {
         let args = ["headwater", "produce", "t", "-k", "-5", "-H", "-a=-1"];
         let Command::Produce(args) = Cli::try_parse_from(args).unwrap().command else {
             panic!("another command")
@@ -385,7 +389,7 @@ mod tests {
 
     #[test]
     fn a_header_needs_an_equals_sign() {
-        assert_eq!(header("a=b=c"), Ok(("a".into(), "b=c".into())));
-        assert!(header("a").is_err());
+        assert_eq!(parse_header("a=b=c"), Ok(("a".into(), "b=c".into())));
+        assert!(parse_header("a").is_err());
     }
 }

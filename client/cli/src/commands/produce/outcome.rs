@@ -1,27 +1,27 @@
 //! Describes the result of a produce run: how much of the input is stored, and how to resume.
 
-use super::send::Sent;
+use super::send::SendStats;
 use crate::failure::{Exit, Failure};
-use crate::units::{show_bytes, show_count, show_duration, show_many};
+use crate::units::{format_bytes, format_count, format_duration, pluralize};
 
 pub(super) struct Report<'a> {
     /// The name used in requests.
     pub(super) topic: &'a str,
     /// "stored" or "sent", depending on `--acks`.
-    pub(super) done: &'static str,
+    pub(super) verb: &'static str,
     /// Number of records skipped with `--skip`.
     pub(super) skipped: u64,
-    pub(super) sent: Sent,
+    pub(super) sent: SendStats,
 }
 
 impl Report<'_> {
     /// The summary of a successful run.
     pub(super) fn summary(&self) -> String {
-        let Sent { stored, bytes, .. } = self.sent;
-        let (records, bytes) = (show_many(stored, "record"), show_bytes(bytes));
-        let elapsed = show_duration(self.sent.elapsed);
-        let (done, topic) = (self.done, self.topic);
-        let rate = show_count(self.sent.per_second());
+        let SendStats { stored, bytes, .. } = self.sent;
+        let (records, bytes) = (pluralize(stored, "record"), format_bytes(bytes));
+        let elapsed = format_duration(self.sent.elapsed);
+        let (done, topic) = (self.verb, self.topic);
+        let rate = format_count(self.sent.per_second());
         format!("{records} ({bytes}) {done} in {topic} in {elapsed}, {rate}/s")
     }
 
@@ -49,67 +49,67 @@ impl Report<'_> {
         };
         Failure {
             exit: Exit::Partial,
-            what: failure.what,
-            why: join(failure.why, Some(self.what_is_stored())),
-            fix: join(failure.fix, self.way_on()),
+            summary: failure.summary,
+            why: join(failure.why, Some(self.describe_stored())),
+            fix: join(failure.fix, self.resume_hint()),
         }
     }
 
     /// Length of the contiguous stored prefix of the input, including skipped records.
-    fn without_gap(&self) -> u64 {
-        self.skipped + self.sent.from_start
+    fn stored_prefix(&self) -> u64 {
+        self.skipped + self.sent.contiguous
     }
 
     /// Formats a count as lines if each line was one record, otherwise as records.
-    fn count(&self, count: u64) -> String {
-        let by_line = self.sent.from_start_line == self.without_gap();
-        show_many(count, if by_line { "line" } else { "record" })
+    fn format_prefix(&self, count: u64) -> String {
+        let by_line = self.sent.contiguous_line == self.stored_prefix();
+        pluralize(count, if by_line { "line" } else { "record" })
     }
 
-    fn what_is_stored(&self) -> String {
-        let (sent, done) = (&self.sent, self.done);
-        let mut text = match self.without_gap() {
+    fn describe_stored(&self) -> String {
+        let (sent, done) = (&self.sent, self.verb);
+        let mut text = match self.stored_prefix() {
             0 if sent.unknown > 0 => format!("nothing is {done} for certain"),
             0 => format!("the first record is not {done}"),
             1 => format!(
                 "the first {} is {done}",
-                self.count(1).trim_start_matches("1 ")
+                self.format_prefix(1).trim_start_matches("1 ")
             ),
-            count => format!("the first {} are {done}", self.count(count)),
+            count => format!("the first {} are {done}", self.format_prefix(count)),
         };
-        let behind = sent.stored - sent.from_start;
-        if behind > 0 {
+        let after_gap = sent.stored - sent.contiguous;
+        if after_gap > 0 {
             text += &format!(
                 ", and {} after a gap, in other partitions",
-                show_count(behind)
+                format_count(after_gap)
             );
         }
         if sent.unknown > 0 {
             let verb = if sent.unknown == 1 { "is" } else { "are" };
-            text += &format!(", and perhaps {} {verb}", show_many(sent.unknown, "record"));
+            text += &format!(", and perhaps {} {verb}", pluralize(sent.unknown, "record"));
         }
-        if behind + sent.unknown == 0 {
+        if after_gap + sent.unknown == 0 {
             text += ", and nothing after";
         }
         text
     }
 
     /// Explains how to send the rest of the input. Returns `None` if nothing is stored.
-    pub(super) fn way_on(&self) -> Option<String> {
+    pub(super) fn resume_hint(&self) -> Option<String> {
         let (sent, topic) = (&self.sent, self.topic);
-        let go_on = match self.without_gap() {
+        let resume = match self.stored_prefix() {
             0 => "send the same input again".to_owned(),
             count => format!("resume with the same input and --skip {count}"),
         };
-        match (sent.stored - sent.from_start, sent.unknown) {
-            (0, 0) if self.without_gap() == 0 => None,
-            (0, 0) => Some(go_on),
-            (behind, 0) => {
-                let again = show_many(behind, "record");
-                Some(format!("{go_on}; that stores {again} once more"))
+        match (sent.stored - sent.contiguous, sent.unknown) {
+            (0, 0) if self.stored_prefix() == 0 => None,
+            (0, 0) => Some(resume),
+            (after_gap, 0) => {
+                let again = pluralize(after_gap, "record");
+                Some(format!("{resume}; that stores {again} once more"))
             }
             _ => Some(format!(
-                "check the stored records with `headwater tail {topic}`, then {go_on}"
+                "check the stored records with `headwater tail {topic}`, then {resume}"
             )),
         }
     }
@@ -120,17 +120,17 @@ mod tests {
     use super::*;
 
     /// Explains a failure that occurred after `from_start` records.
-    fn explain(skipped: u64, from_start: u64, behind: u64, unknown: u64) -> Failure {
-        let sent = Sent {
-            stored: from_start + behind,
-            from_start,
-            from_start_line: skipped + from_start,
+    fn explain(skipped: u64, from_start: u64, after_gap: u64, unknown: u64) -> Failure {
+        let sent = SendStats {
+            stored: from_start + after_gap,
+            contiguous: from_start,
+            contiguous_line: skipped + from_start,
             unknown,
-            ..Sent::default()
+            ..SendStats::default()
         };
         let report = Report {
             topic: "t",
-            done: "stored",
+            verb: "stored",
             skipped,
             sent,
         };
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_partial_failure_says_what_is_stored_and_how_to_go_on() {
+    fn partial_failure_reports_stored_records_and_how_to_resume() {
         let check = |failure: Failure, why: &str, fix: &str| {
             assert_eq!(failure.exit, Exit::Partial);
             assert_eq!(failure.why.as_deref(), Some(why));
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_before_anything_was_stored_is_that_failure() {
+    fn failure_before_any_record_is_stored_is_unchanged() {
         let failure = explain(0, 0, 0, 0);
         assert_eq!((failure.exit, failure.why), (Exit::Error, None));
     }

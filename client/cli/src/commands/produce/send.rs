@@ -11,11 +11,11 @@ use indicatif::ProgressBar;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::caution::Caution;
+use super::precheck::Precheck;
 use crate::failure::Outcome;
 use crate::records::parsed::ParsedRecord;
-use crate::records::source::Handover;
-use crate::talk::Talk;
+use crate::records::source::Chunk;
+use crate::ui::Ui;
 
 /// Maximum pending deliveries. The producer's buffer bounds their bytes.
 const DELIVERIES_MAX: usize = 1 << 17;
@@ -32,7 +32,7 @@ pub(crate) struct Defaults {
 }
 
 impl Defaults {
-    fn complete(&self, record: ParsedRecord) -> ProducerRecord {
+    fn apply(&self, record: ParsedRecord) -> ProducerRecord {
         let mut headers = self.headers.clone();
         headers.extend(record.headers);
         ProducerRecord {
@@ -51,26 +51,26 @@ pub(crate) struct Sender {
     producer: Producer,
     defaults: Defaults,
     /// `None` if no record can be rejected, or if rejections are not reported (`--acks none`).
-    caution: Option<Caution>,
+    precheck: Option<Precheck>,
     per_second: Option<u64>,
     bar: ProgressBar,
-    talk: Talk,
+    ui: Ui,
     started: Instant,
-    handed_over: u64,
+    submitted: u64,
     /// Pending deliveries with their line numbers, in input order.
     deliveries: VecDeque<(u64, Delivery)>,
-    sent: Sent,
+    stats: SendStats,
 }
 
 /// The outcomes of the records sent.
 #[derive(Debug, Default)]
-pub(crate) struct Sent {
+pub(crate) struct SendStats {
     /// Number of records stored, to the extent that the chosen acks guarantee.
     pub(crate) stored: u64,
     /// Number of stored records before the first missing one.
-    pub(crate) from_start: u64,
+    pub(crate) contiguous: u64,
     /// The line on which the last contiguous record starts.
-    pub(crate) from_start_line: u64,
+    pub(crate) contiguous_line: u64,
     /// Number of records whose outcome is unknown.
     pub(crate) unknown: u64,
     /// Input bytes consumed.
@@ -88,58 +88,58 @@ impl Sender {
     pub(crate) fn new(
         producer: Producer,
         defaults: Defaults,
-        caution: Option<Caution>,
+        precheck: Option<Precheck>,
         per_second: Option<u64>,
         bar: ProgressBar,
-        talk: Talk,
+        ui: Ui,
     ) -> Sender {
         Sender {
             producer,
             defaults,
-            caution,
+            precheck,
             per_second,
             bar,
-            talk,
+            ui,
             started: Instant::now(),
-            handed_over: 0,
+            submitted: 0,
             deliveries: VecDeque::new(),
-            sent: Sent::default(),
+            stats: SendStats::default(),
         }
     }
 
     /// Sends until the input ends, a record cannot be read, or one cannot be stored. If the future
-    /// is dropped, [`Sender::settle`] still counts the records already submitted.
-    pub(crate) async fn pump(
+    /// is dropped, [`Sender::finish`] still counts the records already submitted.
+    pub(crate) async fn send_all(
         &mut self,
-        handovers: &mut mpsc::Receiver<Outcome<Handover>>,
+        chunks: &mut mpsc::Receiver<Outcome<Chunk>>,
     ) -> Outcome {
-        while self.sent.failure.is_none() {
-            let handover = tokio::select! {
+        while self.stats.failure.is_none() {
+            let chunk = tokio::select! {
                 biased;
-                handover = handovers.recv() => handover,
-                outcome = first_outcome(&mut self.deliveries), if !self.deliveries.is_empty() => {
-                    self.count_first(outcome);
+                chunk = chunks.recv() => chunk,
+                outcome = oldest_outcome(&mut self.deliveries), if !self.deliveries.is_empty() => {
+                    self.count_oldest(outcome);
                     continue;
                 }
             };
-            let Some(handover) = handover else {
+            let Some(chunk) = chunk else {
                 return Ok(());
             };
-            let handover = handover?;
+            let chunk = chunk?;
             // Print notes immediately, because the input may never end.
-            for note in handover.notes {
-                self.bar.suspend(|| self.talk.note(note));
+            for note in chunk.notes {
+                self.bar.suspend(|| self.ui.note(note));
             }
-            let records = handover.records.len() as u64;
-            for record in handover.records {
+            let records = chunk.records.len() as u64;
+            for record in chunk.records {
                 self.send(record).await;
-                if self.sent.failure.is_some() {
+                if self.stats.failure.is_some() {
                     return Ok(());
                 }
             }
-            self.sent.bytes += handover.bytes;
+            self.stats.bytes += chunk.bytes;
             self.bar.inc(if self.bar.length().is_some() {
-                handover.bytes
+                chunk.bytes
             } else {
                 records
             });
@@ -149,25 +149,25 @@ impl Sender {
 
     /// Waits for in-flight records and returns the totals. Each record completes within the
     /// producer's delivery timeout.
-    pub(crate) async fn settle(mut self) -> Sent {
+    pub(crate) async fn finish(mut self) -> SendStats {
         self.flush().await;
-        self.sent.elapsed = self.started.elapsed();
-        self.sent
+        self.stats.elapsed = self.started.elapsed();
+        self.stats
     }
 
     async fn send(&mut self, record: ParsedRecord) {
         if let Some(per_second) = self.per_second {
-            let due = Duration::from_secs_f64(self.handed_over as f64 / per_second as f64);
+            let due = Duration::from_secs_f64(self.submitted as f64 / per_second as f64);
             tokio::time::sleep_until(self.started + due).await;
         }
-        self.handed_over += 1;
+        self.submitted += 1;
         let line = record.line;
-        let record = self.defaults.complete(record);
-        let caution = self.caution.as_ref();
-        let alone = caution.is_some_and(|caution| caution.may_be_refused(&record));
+        let record = self.defaults.apply(record);
+        let precheck = self.precheck.as_ref();
+        let alone = precheck.is_some_and(|precheck| precheck.may_be_rejected(&record));
         if alone {
             self.flush().await;
-            if self.sent.failure.is_some() {
+            if self.stats.failure.is_some() {
                 return;
             }
         }
@@ -176,53 +176,53 @@ impl Sender {
             Err(error) => {
                 // Count the earlier records first.
                 self.flush().await;
-                self.sent.count(line, Err(error));
+                self.stats.count(line, Err(error));
             }
         }
         if alone {
             self.flush().await;
         }
         while self.deliveries.len() > DELIVERIES_MAX {
-            let outcome = first_outcome(&mut self.deliveries).await;
-            self.count_first(outcome);
+            let outcome = oldest_outcome(&mut self.deliveries).await;
+            self.count_oldest(outcome);
         }
-        self.count_answered();
+        self.count_completed();
     }
 
     /// Waits until every submitted record has an outcome.
     async fn flush(&mut self) {
         // Each delivery reports the same error for its own record.
         let _ = self.producer.flush().await;
-        self.count_answered();
+        self.count_completed();
     }
 
     /// Counts the completed deliveries, in input order.
-    fn count_answered(&mut self) {
+    fn count_completed(&mut self) {
         while !self.deliveries.is_empty()
-            && let Some(outcome) = first_outcome(&mut self.deliveries).now_or_never()
+            && let Some(outcome) = oldest_outcome(&mut self.deliveries).now_or_never()
         {
-            self.count_first(outcome);
+            self.count_oldest(outcome);
         }
     }
 
-    fn count_first(&mut self, outcome: Result<RecordMetadata, Error>) {
+    fn count_oldest(&mut self, outcome: Result<RecordMetadata, Error>) {
         let (line, _) = self.deliveries.pop_front().expect("it has an outcome");
-        if let (Some(caution), Ok(stored)) = (&mut self.caution, &outcome) {
-            caution.heard(stored);
+        if let (Some(precheck), Ok(stored)) = (&mut self.precheck, &outcome) {
+            precheck.on_ack(stored);
         }
-        self.sent.count(line, outcome);
+        self.stats.count(line, outcome);
     }
 }
 
 /// Waits for the oldest delivery. `deliveries` must not be empty.
-async fn first_outcome(
+async fn oldest_outcome(
     deliveries: &mut VecDeque<(u64, Delivery)>,
 ) -> Result<RecordMetadata, Error> {
     let (_, delivery) = deliveries.front_mut().expect("there is one");
     delivery.await
 }
 
-impl Sent {
+impl SendStats {
     /// Stored records per second.
     pub(crate) fn per_second(&self) -> u64 {
         (self.stored as f64 / self.elapsed.as_secs_f64().max(1e-6)) as u64
@@ -234,8 +234,8 @@ impl Sent {
                 self.stored += 1;
                 *self.partitions.entry(stored.partition).or_default() += 1;
                 if self.failure.is_none() {
-                    self.from_start += 1;
-                    self.from_start_line = line;
+                    self.contiguous += 1;
+                    self.contiguous_line = line;
                 }
             }
             Err(error) => {

@@ -7,10 +7,10 @@ use std::path::Path;
 use headwater_broker::config::Settings;
 use headwater_broker::{Running, start};
 
-use super::STOP_MAX;
+use super::STOP_TIMEOUT;
 use crate::commands::local::{self, LocalArgs, advertised};
 use crate::failure::{Failure, Outcome};
-use crate::talk::Talk;
+use crate::ui::Ui;
 
 /// A broker that stops with this process.
 pub(super) struct LocalBroker {
@@ -19,7 +19,7 @@ pub(super) struct LocalBroker {
 
 impl LocalBroker {
     /// Opens or creates the data directory and starts listening.
-    pub(super) async fn start(args: &LocalArgs, talk: Talk) -> Outcome<LocalBroker> {
+    pub(super) async fn start(args: &LocalArgs, ui: Ui) -> Outcome<LocalBroker> {
         let dir = &args.data_dir;
         let Some(dir_text) = dir.to_str() else {
             return Err(Failure::usage("the data directory is not named in Unicode")
@@ -39,7 +39,7 @@ impl LocalBroker {
             if is_available(preferred, &[Some(listen), args.kafka, args.http]) {
                 return preferred;
             }
-            talk.note(format!(
+            ui.note(format!(
                 "{preferred} is in use; taking a free port instead (choose one with {flag})"
             ));
             SocketAddr::new(preferred.ip(), 0)
@@ -76,7 +76,7 @@ impl LocalBroker {
                     .chain()
                     .find_map(|cause| cause.downcast_ref::<std::io::Error>());
                 let kind = io.map(std::io::Error::kind);
-                Err(not_started(kind, format!("{error:#}"), dir))
+                Err(start_failure(kind, format!("{error:#}"), dir))
             }
         }
     }
@@ -110,11 +110,11 @@ impl LocalBroker {
 
     /// Syncs and closes everything.
     pub(super) async fn stop(self) -> Outcome {
-        let stopped = tokio::time::timeout(STOP_MAX, self.running.stop_for_exit()).await;
+        let stopped = tokio::time::timeout(STOP_TIMEOUT, self.running.stop_for_exit()).await;
         let why = match stopped {
             Ok(Ok(())) => return Ok(()),
             Ok(Err(error)) => format!("{error:#}"),
-            Err(_) => format!("it took longer than {STOP_MAX:?}"),
+            Err(_) => format!("it took longer than {STOP_TIMEOUT:?}"),
         };
         Err(Failure::new("the broker did not stop cleanly")
             .why(why)
@@ -130,7 +130,7 @@ fn is_available(address: SocketAddr, claimed: &[Option<SocketAddr>]) -> bool {
             && TcpListener::bind(address).is_ok())
 }
 
-fn not_started(kind: Option<ErrorKind>, why: String, dir: &Path) -> Failure {
+fn start_failure(kind: Option<ErrorKind>, why: String, dir: &Path) -> Failure {
     let failure = Failure::new("cannot start the broker").why(why);
     let dir = dir.display();
     match kind {

@@ -10,8 +10,8 @@ use serde::Deserialize;
 use crate::failure::{Failure, Outcome};
 use crate::records::read::Sink;
 use crate::records::render::{RecordFormat, Renderer};
-use crate::talk::Paint;
-use crate::units::show_count;
+use crate::ui::Paint;
+use crate::units::format_count;
 
 /// 842 flights that left New York on 2013-01-01, one per line.
 pub(super) const SAMPLE: &str =
@@ -24,11 +24,11 @@ pub(super) const NOON_MS: i64 = 1_357_059_600_000;
 const KEY: &str = "N730MQ";
 
 /// Maps each line of the sample to its index.
-static PLACES: LazyLock<HashMap<&str, usize>> = LazyLock::new(|| {
+static LINE_INDEX: LazyLock<HashMap<&str, usize>> = LazyLock::new(|| {
     SAMPLE
         .lines()
         .enumerate()
-        .map(|(place, line)| (line, place))
+        .map(|(index, line)| (line, index))
         .collect()
 });
 
@@ -43,11 +43,11 @@ struct Flight<'a> {
 }
 
 /// Formats a record as one line. A value that is not a flight is printed as is.
-pub(super) fn show(record: &ConsumerRecord) -> String {
+pub(super) fn format_record(record: &ConsumerRecord) -> String {
     let value = record.value.as_deref().unwrap_or_default();
     let key = String::from_utf8_lossy(record.key.as_deref().unwrap_or(b"-"));
-    let place = format!("{}/{}", record.partition, record.offset);
-    let what = match serde_json::from_slice::<Flight<'_>>(value) {
+    let position = format!("{}/{}", record.partition, record.offset);
+    let description = match serde_json::from_slice::<Flight<'_>>(value) {
         Ok(Flight {
             carrier,
             flight,
@@ -60,7 +60,7 @@ pub(super) fn show(record: &ConsumerRecord) -> String {
         }
         Err(_) => String::from_utf8_lossy(value).escape_debug().to_string(),
     };
-    format!("{place:>6}  {key:<7} {what}")
+    format!("{position:>6}  {key:<7} {description}")
 }
 
 /// Compares records with the sample as they are read.
@@ -75,7 +75,7 @@ pub(super) struct ReadBack {
     latest: HashMap<Vec<u8>, usize>,
     /// Whether each key's records arrived in sample order.
     ordered: bool,
-    of_key: Vec<ConsumerRecord>,
+    key_records: Vec<ConsumerRecord>,
 }
 
 impl Default for ReadBack {
@@ -87,7 +87,7 @@ impl Default for ReadBack {
             others: 0,
             latest: HashMap::new(),
             ordered: true,
-            of_key: Vec::new(),
+            key_records: Vec::new(),
         }
     }
 }
@@ -99,57 +99,57 @@ impl Sink for ReadBack {
         let line = std::str::from_utf8(&self.line)
             .unwrap_or_default()
             .trim_end();
-        match PLACES.get(line) {
-            Some(place) if !self.seen[*place] => {
-                self.seen[*place] = true;
+        match LINE_INDEX.get(line) {
+            Some(index) if !self.seen[*index] => {
+                self.seen[*index] = true;
                 let key = record.key.as_deref().unwrap_or_default().to_vec();
-                let before = self.latest.insert(key, *place);
-                self.ordered &= before.is_none_or(|before| before < *place);
+                let before = self.latest.insert(key, *index);
+                self.ordered &= before.is_none_or(|before| before < *index);
             }
             _ => self.others += 1,
         }
         if record.key.as_deref() == Some(KEY.as_bytes()) {
-            self.of_key.push(record.clone());
+            self.key_records.push(record.clone());
         }
         Ok(ControlFlow::Continue(()))
     }
 
-    fn pause(&mut self) -> Outcome {
+    fn flush(&mut self) -> Outcome {
         Ok(())
     }
 }
 
 /// The result of reading the whole topic.
-pub(super) struct Verdict {
+pub(super) struct ReadBackResult {
     pub(super) summary: String,
     /// A warning for the user, if any.
     pub(super) note: Option<String>,
     /// The records of the example key.
-    pub(super) key: Option<KeyStory>,
+    pub(super) key: Option<KeyRecords>,
 }
 
 /// One key's records, in order.
-pub(super) struct KeyStory {
+pub(super) struct KeyRecords {
     pub(super) summary: String,
     pub(super) records: Vec<ConsumerRecord>,
 }
 
 impl ReadBack {
     /// Returns the result. Fails if a key's records arrived out of order.
-    pub(super) fn verdict(self) -> Outcome<Verdict> {
+    pub(super) fn finish(self) -> Outcome<ReadBackResult> {
         if !self.ordered {
             return Err(Failure::new("the flights came back in another order")
                 .why("the records of one key must keep the order in which they were sent")
                 .fix("this is a bug in Headwater: please report it"));
         }
-        let back = self.seen.iter().filter(|seen| **seen).count();
+        let read_count = self.seen.iter().filter(|seen| **seen).count();
         let summary = format!(
             "{} of {} flights read back, each byte for byte, each key in order",
-            show_count(back as u64),
-            show_count(self.seen.len() as u64),
+            format_count(read_count as u64),
+            format_count(self.seen.len() as u64),
         );
         let mut notes = Vec::new();
-        if back < self.seen.len() {
+        if read_count < self.seen.len() {
             notes.push(
                 "an earlier load was cut short, or records were deleted; remove the data \
                  directory to start afresh"
@@ -157,17 +157,17 @@ impl ReadBack {
             );
         }
         if self.others > 0 {
-            notes.push(format!("and {} other records", show_count(self.others)));
+            notes.push(format!("and {} other records", format_count(self.others)));
         }
-        let key = self.of_key.first().map(|first| KeyStory {
+        let key = self.key_records.first().map(|first| KeyRecords {
             summary: format!(
                 "{KEY}, {} records, all in partition {}",
-                self.of_key.len(),
+                self.key_records.len(),
                 first.partition
             ),
-            records: self.of_key.clone(),
+            records: self.key_records.clone(),
         });
-        Ok(Verdict {
+        Ok(ReadBackResult {
             summary,
             note: (!notes.is_empty()).then(|| notes.join("; ")),
             key,
@@ -180,11 +180,11 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
-    use crate::records::described::Described;
+    use crate::records::envelope::Envelope;
 
     fn records() -> Vec<ConsumerRecord> {
         let record = |(offset, line): (usize, &str)| {
-            let Described(parsed) = serde_json::from_str(line).unwrap();
+            let Envelope(parsed) = serde_json::from_str(line).unwrap();
             ConsumerRecord {
                 topic: "flights".into(),
                 partition: 0,
@@ -198,24 +198,24 @@ mod tests {
         SAMPLE.lines().enumerate().map(record).collect()
     }
 
-    fn verdict(records: &[ConsumerRecord]) -> Outcome<Verdict> {
-        let mut back = ReadBack::default();
+    fn verify(records: &[ConsumerRecord]) -> Outcome<ReadBackResult> {
+        let mut read_back = ReadBack::default();
         for record in records {
-            assert!(back.record(record).unwrap().is_continue());
+            assert!(read_back.record(record).unwrap().is_continue());
         }
-        back.verdict()
+        read_back.finish()
     }
 
     #[test]
-    fn the_whole_sample_is_recognised_and_its_key_told() {
-        let verdict = verdict(&records()).unwrap();
+    fn complete_sample_is_verified_and_the_example_key_reported() {
+        let result = verify(&records()).unwrap();
         assert!(
-            verdict.summary.starts_with("842 of 842 flights"),
+            result.summary.starts_with("842 of 842 flights"),
             "{}",
-            verdict.summary
+            result.summary
         );
-        assert_eq!(verdict.note, None);
-        assert_eq!(verdict.key.unwrap().records.len(), 4);
+        assert_eq!(result.note, None);
+        assert_eq!(result.key.unwrap().records.len(), 4);
     }
 
     #[test]
@@ -223,27 +223,30 @@ mod tests {
         let mut records = records();
         records.pop();
         records[0].value = Some(Bytes::from_static(b"{}"));
-        let verdict = verdict(&records).unwrap();
+        let result = verify(&records).unwrap();
         assert!(
-            verdict.summary.starts_with("840 of 842"),
+            result.summary.starts_with("840 of 842"),
             "{}",
-            verdict.summary
+            result.summary
         );
-        assert!(verdict.note.unwrap().contains("1 other records"));
+        assert!(result.note.unwrap().contains("1 other records"));
     }
 
     #[test]
     fn a_key_out_of_order_is_a_failure() {
         let mut records = records();
         records.reverse();
-        assert!(verdict(&records).is_err());
+        assert!(verify(&records).is_err());
     }
 
     #[test]
-    fn a_flight_is_shown_in_a_line_and_anything_else_as_it_is() {
+    fn flight_is_formatted_and_other_values_are_printed_as_is() {
         let mut record = records().swap_remove(0);
-        assert_eq!(show(&record), "   0/0  N14228  05:15  UA 1545  EWR → IAH");
+        assert_eq!(
+            format_record(&record),
+            "   0/0  N14228  05:15  UA 1545  EWR → IAH"
+        );
         record.value = Some(Bytes::from_static(b"hi\x07"));
-        assert_eq!(show(&record), "   0/0  N14228  hi\\u{7}");
+        assert_eq!(format_record(&record), "   0/0  N14228  hi\\u{7}");
     }
 }

@@ -5,9 +5,9 @@ use std::time::Instant;
 
 use headwater_client::{Client, ConsumerBatch, GroupConsumer, Position, ResetTo};
 
-use super::{Page, TOPIC, failed};
+use super::{Console, TOPIC, failed};
 use crate::failure::{Failure, Outcome};
-use crate::units::{show_count, show_many};
+use crate::units::{format_count, pluralize};
 
 /// The group name. The group is kept so that the user can inspect it.
 const GROUP: &str = "boards";
@@ -17,14 +17,14 @@ struct Progress {
     /// End offsets of the partitions that are not fully read yet.
     ends: BTreeMap<u32, u64>,
     seen: BTreeSet<(u32, u64)>,
-    twice: u64,
+    duplicates: u64,
 }
 
 impl Progress {
     /// Records a batch and returns its record count.
-    fn take(&mut self, batch: &ConsumerBatch) -> u64 {
+    fn add(&mut self, batch: &ConsumerBatch) -> u64 {
         for record in &batch.records {
-            self.twice += u64::from(!self.seen.insert((record.partition, record.offset)));
+            self.duplicates += u64::from(!self.seen.insert((record.partition, record.offset)));
         }
         if self
             .ends
@@ -38,11 +38,11 @@ impl Progress {
 }
 
 /// Two consumers of one group share the flights; one leaves, and the other takes over.
-pub(super) async fn share(page: &Page<'_>, client: &Client) -> Outcome {
-    let since = Instant::now();
-    let doing = failed("read as a group");
+pub(super) async fn consume_as_group(console: &Console<'_>, client: &Client) -> Outcome {
+    let started = Instant::now();
+    let to_failure = failed("read as a group");
     let admin = client.admin();
-    let partitions = admin.list_partitions(TOPIC).await.map_err(&doing)?;
+    let partitions = admin.list_partitions(TOPIC).await.map_err(&to_failure)?;
     let with_records = partitions
         .iter()
         .filter(|it| it.high_watermark > it.log_start_offset);
@@ -55,7 +55,7 @@ pub(super) async fn share(page: &Page<'_>, client: &Client) -> Outcome {
     let mut progress = Progress {
         ends: ends.collect(),
         seen: BTreeSet::new(),
-        twice: 0,
+        duplicates: 0,
     };
     // Rewind the group, so that each tour reads everything again.
     let begin = ResetTo::Position(Position::Earliest);
@@ -63,27 +63,27 @@ pub(super) async fn share(page: &Page<'_>, client: &Client) -> Outcome {
     admin
         .reset_offsets(GROUP, &topic, begin, false)
         .await
-        .map_err(&doing)?;
+        .map_err(&to_failure)?;
 
     let join = || client.group(GROUP).topic(TOPIC).buffer_bytes_max(1).build();
-    let mut stays: GroupConsumer = join().await.map_err(&doing)?;
-    let mut leaves: GroupConsumer = join().await.map_err(&doing)?;
+    let mut staying: GroupConsumer = join().await.map_err(&to_failure)?;
+    let mut leaving: GroupConsumer = join().await.map_err(&to_failure)?;
     let (mut first, mut second) = (0, 0);
     while second == 0 && !progress.ends.is_empty() {
         tokio::select! {
-            batch = stays.next_batch() => first += progress.take(&batch.map_err(&doing)?),
-            batch = leaves.next_batch() => second += progress.take(&batch.map_err(&doing)?),
+            batch = staying.next_batch() => first += progress.add(&batch.map_err(&to_failure)?),
+            batch = leaving.next_batch() => second += progress.add(&batch.map_err(&to_failure)?),
         }
     }
-    leaves.close().await.map_err(&doing)?;
+    leaving.close().await.map_err(&to_failure)?;
     while !progress.ends.is_empty() {
-        first += progress.take(&stays.next_batch().await.map_err(&doing)?);
+        first += progress.add(&staying.next_batch().await.map_err(&to_failure)?);
     }
-    stays.close().await.map_err(&doing)?;
-    if progress.twice > 0 {
+    staying.close().await.map_err(&to_failure)?;
+    if progress.duplicates > 0 {
         let what = format!(
             "{} were read twice by one group",
-            show_many(progress.twice, "record")
+            pluralize(progress.duplicates, "record")
         );
         return Err(
             Failure::new(what).why("the broker or this program has an error; please report it")
@@ -91,8 +91,8 @@ pub(super) async fn share(page: &Page<'_>, client: &Client) -> Outcome {
     }
     let what = format!(
         "two consumers shared {}; one left after {}, the other took over",
-        show_many(first + second, "flight"),
-        show_count(second)
+        pluralize(first + second, "flight"),
+        format_count(second)
     );
-    page.step("group", since, &what)
+    console.step("group", started, &what)
 }

@@ -12,25 +12,25 @@ use headwater_client::types::{Finding, Severity, Topic, TopicConfig};
 use headwater_client::{Admin, Client, ConsumerRecord, Error, ProducerConfig};
 
 use self::broker::LocalBroker;
-use self::flights::{ReadBack, SAMPLE, show};
+use self::flights::{ReadBack, SAMPLE, format_record};
 use super::local::{self, LocalArgs};
 use super::produce::send::{Defaults, Sender};
 use crate::failure::{Failure, Outcome};
 use crate::output::line;
-use crate::position::From;
-use crate::records::form::Form;
+use crate::position::StartPosition;
+use crate::records::format::InputLayout;
 use crate::records::read::{ReadPlan, Sink, read};
-use crate::records::source::{Reading, Source};
+use crate::records::source::{ReadOptions, Source};
 use crate::session::Session;
-use crate::stop::stop_signal;
-use crate::units::{show_count, show_duration, show_many};
+use crate::signal::stop_signal;
+use crate::units::{format_count, format_duration, pluralize};
 
 const TOPIC: &str = "flights";
 
 const PARTITIONS: u32 = 6;
 
 /// Suggested next commands and their descriptions.
-const NEXT: [(&str, &str); 5] = [
+const NEXT_COMMANDS: [(&str, &str); 5] = [
     (
         "consume flights --from @2013-01-01T12:00-05:00 -o json",
         "everything from 12:00 on",
@@ -61,28 +61,32 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let started = Instant::now();
     let stop = stop_signal();
     tokio::pin!(stop);
-    let broker = LocalBroker::start(&args.local, session.talk).await?;
-    let page = Page {
+    let broker = LocalBroker::start(&args.local, session.ui).await?;
+    let console = Console {
         session,
         endpoint: broker.endpoint(),
     };
-    page.step("broker", started, &format!("listens on {}", page.endpoint))?;
+    console.step(
+        "broker",
+        started,
+        &format!("listens on {}", console.endpoint),
+    )?;
     if let Some(kafka) = broker.kafka_endpoint() {
-        page.more(&format!("and on {kafka} for Kafka clients"))?;
+        console.detail(&format!("and on {kafka} for Kafka clients"))?;
     }
-    page.more(&format!(
+    console.detail(&format!(
         "metrics on http://{}/metrics",
         broker.http_endpoint()
     ))?;
-    page.more(&format!("data in {}", args.local.data_dir.display()))?;
+    console.detail(&format!("data in {}", args.local.data_dir.display()))?;
     let outcome = tokio::select! {
-        outcome = tour(&page) => outcome.map(|()| false),
+        outcome = tour(&console) => outcome.map(|()| false),
         _ = &mut stop => Ok(true),
     };
     if let Ok(false) = outcome
         && !args.once
     {
-        page.next_commands()?;
+        console.next_commands()?;
         let failed = tokio::select! {
             _ = &mut stop => None,
             failure = broker.failed() => Some(failure),
@@ -96,7 +100,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let stopped = broker.stop().await;
     outcome?;
     stopped?;
-    page.step(
+    console.step(
         "stopped",
         stopping,
         &format!("the data stays in {}", args.local.data_dir.display()),
@@ -104,35 +108,35 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
 }
 
 /// Prints the steps of the tour.
-struct Page<'a> {
+struct Console<'a> {
     session: &'a Session,
     endpoint: String,
 }
 
-impl Page<'_> {
+impl Console<'_> {
     /// Prints a completed step and its duration.
-    fn step(&self, name: &str, since: Instant, what: &str) -> Outcome {
-        let took = show_duration(since.elapsed());
+    fn step(&self, name: &str, started: Instant, detail: &str) -> Outcome {
+        let took = format_duration(started.elapsed());
         self.title(
             name,
-            &format!("{what}  {}", self.session.talk.out.dim(took)),
+            &format!("{detail}  {}", self.session.ui.out.dim(took)),
         )
     }
 
     /// Prints a step without a duration.
-    fn title(&self, name: &str, what: &str) -> Outcome {
-        let paint = self.session.talk.out;
+    fn title(&self, name: &str, detail: &str) -> Outcome {
+        let paint = self.session.ui.out;
         let name = paint.bold(format_args!("{name:10}"));
-        line(&format!("{} {name} {what}", paint.green("✓")))
+        line(&format!("{} {name} {detail}", paint.green("✓")))
     }
 
     /// Prints a detail line below the last step.
-    fn more(&self, text: &str) -> Outcome {
+    fn detail(&self, text: &str) -> Outcome {
         line(&format!("             {text}"))
     }
 
     fn next_commands(&self) -> Outcome {
-        let paint = self.session.talk.out;
+        let paint = self.session.ui.out;
         let program = local::program();
         line(&format!(
             "\n{} in another terminal:\n",
@@ -146,7 +150,7 @@ impl Page<'_> {
             );
             line(&format!("  {}", paint.cyan(export)))?;
         }
-        for (command, about) in NEXT {
+        for (command, about) in NEXT_COMMANDS {
             let command = format!("{program} {command}");
             line(&format!("  {}", paint.dim(format_args!("# {about}"))))?;
             line(&format!("  {}", paint.cyan(command)))?;
@@ -159,26 +163,26 @@ impl Page<'_> {
 }
 
 /// Loads the sample and reads it back in five ways.
-async fn tour(page: &Page<'_>) -> Outcome {
-    let config = page.session.client_config(&page.endpoint);
+async fn tour(console: &Console<'_>) -> Outcome {
+    let config = console.session.client_config(&console.endpoint);
     let client = Client::connect(config)
         .await
         .map_err(failed("connect to the new broker"))?;
     let admin = client.admin();
-    let before = topic(page, &admin).await?;
+    let before = ensure_topic(console, &admin).await?;
     if before == 0 {
         check_health(&admin).await?;
-        load(page, &client).await?;
+        load(console, &client).await?;
     }
-    read_all(page, &client).await?;
-    read_from_noon(page, &client).await?;
-    read_last(page, &client).await?;
-    group::share(page, &client).await
+    read_all(console, &client).await?;
+    read_from_noon(console, &client).await?;
+    read_last(console, &client).await?;
+    group::consume_as_group(console, &client).await
 }
 
 /// Creates the topic if it is missing. Returns the number of records it holds.
-async fn topic(page: &Page<'_>, admin: &Admin) -> Outcome<u64> {
-    let since = Instant::now();
+async fn ensure_topic(console: &Console<'_>, admin: &Admin) -> Outcome<u64> {
+    let started = Instant::now();
     match admin
         .create_topic(TOPIC, PARTITIONS, TopicConfig::default(), false)
         .await
@@ -186,10 +190,10 @@ async fn topic(page: &Page<'_>, admin: &Admin) -> Outcome<u64> {
         Ok(Topic {
             name, partitions, ..
         }) => {
-            page.step(
+            console.step(
                 "topic",
-                since,
-                &format!("{name} created with {}", show_many(partitions, "partition")),
+                started,
+                &format!("{name} created with {}", pluralize(partitions, "partition")),
             )?;
             Ok(0)
         }
@@ -201,13 +205,14 @@ async fn topic(page: &Page<'_>, admin: &Admin) -> Outcome<u64> {
             let held =
                 |p: &headwater_client::types::Partition| p.high_watermark - p.log_start_offset;
             let held = u64::try_from(partitions.iter().map(held).sum::<i64>()).unwrap_or(0);
-            let what = format!(
+            let detail = format!(
                 "{TOPIC} is there already, with {} records",
-                show_count(held)
+                format_count(held)
             );
-            page.step("topic", since, &what)?;
+            console.step("topic", started, &detail)?;
             if held > 0 {
-                page.more("nothing is loaded twice; remove the data directory to start afresh")?;
+                console
+                    .detail("nothing is loaded twice; remove the data directory to start afresh")?;
             }
             Ok(held)
         }
@@ -219,10 +224,10 @@ async fn topic(page: &Page<'_>, admin: &Admin) -> Outcome<u64> {
 /// instead.
 async fn check_health(admin: &Admin) -> Outcome {
     let health = admin.health().await;
-    judge(health.map_err(failed("inspect the new broker"))?.findings)
+    check_findings(health.map_err(failed("inspect the new broker"))?.findings)
 }
 
-fn judge(findings: Vec<Finding>) -> Outcome {
+fn check_findings(findings: Vec<Finding>) -> Outcome {
     let mut findings = findings.into_iter();
     match findings.find(|finding| finding.severity() == Severity::Critical) {
         Some(finding) => Err(Failure::new("the broker cannot store the flights")
@@ -232,9 +237,9 @@ fn judge(findings: Vec<Finding>) -> Outcome {
     }
 }
 
-async fn load(page: &Page<'_>, client: &Client) -> Outcome {
-    let since = Instant::now();
-    let config = ProducerConfig::new().delivery_timeout(page.session.delivery_timeout());
+async fn load(console: &Console<'_>, client: &Client) -> Outcome {
+    let started = Instant::now();
+    let config = ProducerConfig::new().delivery_timeout(console.session.delivery_timeout());
     let producer = client
         .producer(config)
         .map_err(failed("send the flights"))?;
@@ -245,21 +250,21 @@ async fn load(page: &Page<'_>, client: &Client) -> Outcome {
         headers: Vec::new(),
     };
     let bar = indicatif::ProgressBar::hidden();
-    let talk = page.session.talk;
-    let mut sender = Sender::new(producer, defaults, None, None, bar, talk);
+    let ui = console.session.ui;
+    let mut sender = Sender::new(producer, defaults, None, None, bar, ui);
     let sample = Source::text("the sample", SAMPLE);
     sender
-        .pump(&mut sample.start(Reading::all(Form::Ndjson)))
+        .send_all(&mut sample.start(ReadOptions::all(InputLayout::Ndjson)))
         .await?;
-    let sent = sender.settle().await;
+    let sent = sender.finish().await;
     if let Some((_, error)) = sent.failure {
         return Err(failed("send the flights")(error));
     }
-    let what = format!(
+    let detail = format!(
         "{} flights of 2013-01-01 stored and synced, keyed by tail number",
-        show_count(sent.stored)
+        format_count(sent.stored)
     );
-    page.step("produce", since, &what)?;
+    console.step("produce", started, &detail)?;
     let counts: Vec<_> = (0..PARTITIONS)
         .map(|partition| {
             sent.partitions
@@ -269,60 +274,60 @@ async fn load(page: &Page<'_>, client: &Client) -> Outcome {
                 .to_string()
         })
         .collect();
-    page.more(&format!("per partition: {}", counts.join(", ")))
+    console.detail(&format!("per partition: {}", counts.join(", ")))
 }
 
-async fn read_all(page: &Page<'_>, client: &Client) -> Outcome {
-    let since = Instant::now();
-    let mut back = ReadBack::default();
-    read(client, &plan(From::Begin), &mut back).await?;
-    let verdict = back.verdict()?;
-    page.step("consume", since, &verdict.summary)?;
-    if let Some(note) = verdict.note {
-        page.more(&page.session.talk.out.yellow(note))?;
+async fn read_all(console: &Console<'_>, client: &Client) -> Outcome {
+    let started = Instant::now();
+    let mut read_back = ReadBack::default();
+    read(client, &plan(StartPosition::Begin), &mut read_back).await?;
+    let result = read_back.finish()?;
+    console.step("consume", started, &result.summary)?;
+    if let Some(note) = result.note {
+        console.detail(&console.session.ui.out.yellow(note))?;
     }
-    let Some(key) = verdict.key else {
+    let Some(key) = result.key else {
         return Ok(());
     };
-    page.title("one key", &key.summary)?;
+    console.title("one key", &key.summary)?;
     for record in &key.records {
-        page.more(&show(record))?;
+        console.detail(&format_record(record))?;
     }
     Ok(())
 }
 
-async fn read_from_noon(page: &Page<'_>, client: &Client) -> Outcome {
-    let since = Instant::now();
+async fn read_from_noon(console: &Console<'_>, client: &Client) -> Outcome {
+    let started = Instant::now();
     let noon_ms = flights::NOON_MS;
-    let mut later = Later {
+    let mut counter = CountSince {
         from_ms: noon_ms,
         count: 0,
         first: None,
     };
-    read(client, &plan(From::Time(noon_ms)), &mut later).await?;
-    let what = format!(
+    read(client, &plan(StartPosition::Time(noon_ms)), &mut counter).await?;
+    let detail = format!(
         "{} from 12:00 (New York) on, found by timestamp",
-        show_many(later.count, "record")
+        pluralize(counter.count, "record")
     );
-    page.step("by time", since, &what)?;
-    match later.first {
-        Some(first) => page.more(&show(&first)),
+    console.step("by time", started, &detail)?;
+    match counter.first {
+        Some(first) => console.detail(&format_record(&first)),
         None => Ok(()),
     }
 }
 
-async fn read_last(page: &Page<'_>, client: &Client) -> Outcome {
-    let since = Instant::now();
-    let mut last = Kept::default();
-    read(client, &plan(From::Last(5)), &mut last).await?;
-    page.step("the last 5", since, "by timestamp, over all partitions")?;
+async fn read_last(console: &Console<'_>, client: &Client) -> Outcome {
+    let started = Instant::now();
+    let mut last = Collector::default();
+    read(client, &plan(StartPosition::Last(5)), &mut last).await?;
+    console.step("the last 5", started, "by timestamp, over all partitions")?;
     for record in &last.records {
-        page.more(&show(record))?;
+        console.detail(&format_record(record))?;
     }
     Ok(())
 }
 
-fn plan(from: From) -> ReadPlan {
+fn plan(from: StartPosition) -> ReadPlan {
     ReadPlan {
         topics: vec![TOPIC.to_owned()],
         partitions: Vec::new(),
@@ -334,13 +339,13 @@ fn plan(from: From) -> ReadPlan {
 
 /// Counts the records at or after a timestamp. A read by time starts each partition at its first
 /// such record, but older ones may follow it.
-struct Later {
+struct CountSince {
     from_ms: i64,
     count: u64,
     first: Option<ConsumerRecord>,
 }
 
-impl Sink for Later {
+impl Sink for CountSince {
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>> {
         if record.timestamp_ms >= self.from_ms {
             self.count += 1;
@@ -355,41 +360,41 @@ impl Sink for Later {
         Ok(ControlFlow::Continue(()))
     }
 
-    fn pause(&mut self) -> Outcome {
+    fn flush(&mut self) -> Outcome {
         Ok(())
     }
 }
 
 /// Collects the records read. Only for small reads.
 #[derive(Default)]
-struct Kept {
+struct Collector {
     records: Vec<ConsumerRecord>,
 }
 
-impl Sink for Kept {
+impl Sink for Collector {
     fn record(&mut self, record: &ConsumerRecord) -> Outcome<ControlFlow<()>> {
         self.records.push(record.clone());
         Ok(ControlFlow::Continue(()))
     }
 
-    fn pause(&mut self) -> Outcome {
+    fn flush(&mut self) -> Outcome {
         Ok(())
     }
 }
 
-fn failed(doing: &str) -> impl Fn(Error) -> Failure {
-    move |error| Failure::from_client(doing, &error)
+fn failed(action: &str) -> impl Fn(Error) -> Failure {
+    move |error| Failure::from_client(action, &error)
 }
 
 /// Timeout of a graceful shutdown.
-const STOP_MAX: Duration = Duration::from_secs(15);
+const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn a_full_disk_is_told_before_anything_is_sent() {
+    fn full_disk_is_reported_before_producing() {
         let finding = |severity: Severity, message: &str| Finding {
             severity: severity.into(),
             subject: "disk".to_owned(),
@@ -398,9 +403,9 @@ mod tests {
             ..Finding::default()
         };
         let warning = finding(Severity::Warning, "the clock is suspect");
-        assert!(judge(vec![warning.clone()]).is_ok());
+        assert!(check_findings(vec![warning.clone()]).is_ok());
         let full = finding(Severity::Critical, "there is no free space");
-        let failure = judge(vec![warning, full]).unwrap_err();
+        let failure = check_findings(vec![warning, full]).unwrap_err();
         assert_eq!(failure.why.as_deref(), Some("disk: there is no free space"));
         assert_eq!(failure.fix.as_deref(), Some("make room"));
     }

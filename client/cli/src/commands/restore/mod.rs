@@ -14,8 +14,8 @@ use crate::commands::confirm::ConfirmArgs;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::output::{OutputArgs, print};
 use crate::session::Session;
-use crate::talk::Talk;
-use crate::units::{show_bytes, show_count, show_duration, show_many};
+use crate::ui::Ui;
+use crate::units::{format_bytes, format_count, format_duration, pluralize};
 
 const HELP: &str = "\
 Examples:
@@ -63,11 +63,11 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     if args.adopt && !args.confirm.dry_run {
-        let question = format!(
+        let prompt = format!(
             "take over the objects in {}? Its cluster permanently stops uploading and deleting",
             args.from
         );
-        session.talk.confirm(&question, args.confirm.yes)?;
+        session.ui.confirm(&prompt, args.confirm.yes)?;
     }
     let mut options = RestoreOptions::new(&args.from, args.data_dir);
     if let Some(cluster) = &args.cluster {
@@ -81,19 +81,19 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     options.adopt = args.adopt;
     options.checksums = args.checksums;
     options.dry_run = args.confirm.dry_run;
-    let bar = Bar::new(session.talk);
-    let shown = bar.clone();
-    options.progress = Arc::new(move |progress| shown.show(progress));
+    let bar = RestoreProgress::new(session.ui);
+    let progress_bar = bar.clone();
+    options.progress = Arc::new(move |progress| progress_bar.show(progress));
     let restored = restore(options).await;
     bar.bar.finish_and_clear();
     let report =
         restored.map_err(|error| Failure::new("cannot restore").why(format!("{error:#}")))?;
     let view = ReportView(report);
     print(args.output.output, &view)?;
-    judge(&view)
+    check_problems(&view)
 }
 
-fn judge(view: &ReportView) -> Outcome {
+fn check_problems(view: &ReportView) -> Outcome {
     let ReportView(report) = view;
     if report.problems_total == 0 {
         return Ok(());
@@ -106,7 +106,7 @@ fn judge(view: &ReportView) -> Outcome {
         "{} missing or damaged",
         match report.problems_total {
             1 => "1 object is".to_owned(),
-            many => format!("{} objects are", show_count(many)),
+            many => format!("{} objects are", format_count(many)),
         }
     );
     Err(Failure::new(what).why(why).exit(Exit::Partial).fix(
@@ -117,40 +117,40 @@ fn judge(view: &ReportView) -> Outcome {
 
 /// Shows progress on a terminal. Otherwise it only reports the wait for the fence.
 #[derive(Clone)]
-struct Bar {
+struct RestoreProgress {
     bar: ProgressBar,
-    talk: Talk,
-    waits: Arc<Once>,
+    ui: Ui,
+    fence_note: Arc<Once>,
 }
 
-impl Bar {
-    fn new(talk: Talk) -> Bar {
-        let bar = talk.progress(None);
+impl RestoreProgress {
+    fn new(ui: Ui) -> RestoreProgress {
+        let bar = ui.progress(None);
         let style = ProgressStyle::with_template("  {msg} · {elapsed}");
         bar.set_style(style.expect("the template is valid"));
-        Bar {
+        RestoreProgress {
             bar,
-            talk,
-            waits: Arc::new(Once::new()),
+            ui,
+            fence_note: Arc::new(Once::new()),
         }
     }
 
     fn show(&self, progress: Progress) {
-        if let Progress::WaitingAfterFence { remaining: left } = progress {
-            self.waits.call_once(|| {
-                let wait = show_duration(round(left));
+        if let Progress::WaitingAfterFence { remaining } = progress {
+            self.fence_note.call_once(|| {
+                let wait = format_duration(ceil_seconds(remaining));
                 self.bar.suspend(|| {
-                    self.talk.note(format!(
+                    self.ui.note(format!(
                         "the fence is written; waiting {wait} until the old cluster must have seen it"
                     ));
                 });
             });
         }
-        self.bar.set_message(text(progress));
+        self.bar.set_message(progress_text(progress));
     }
 }
 
-fn text(progress: Progress) -> String {
+fn progress_text(progress: Progress) -> String {
     match progress {
         Progress::Checked {
             partitions,
@@ -159,27 +159,30 @@ fn text(progress: Progress) -> String {
             bytes,
         } => format!(
             "{} of {}, {} with {}",
-            show_count(partitions as u64),
-            show_many(partitions_total as u64, "partition"),
-            show_many(objects, "object"),
-            show_bytes(bytes),
+            format_count(partitions as u64),
+            pluralize(partitions_total as u64, "partition"),
+            pluralize(objects, "object"),
+            format_bytes(bytes),
         ),
-        Progress::WaitingAfterFence { remaining: left } => {
-            format!("waiting for the fence, {} left", show_duration(round(left)))
+        Progress::WaitingAfterFence { remaining } => {
+            format!(
+                "waiting for the fence, {} left",
+                format_duration(ceil_seconds(remaining))
+            )
         }
         Progress::Writing {
             partitions,
             partitions_total,
         } => format!(
             "written {} of {}",
-            show_count(partitions as u64),
-            show_many(partitions_total as u64, "manifest"),
+            format_count(partitions as u64),
+            pluralize(partitions_total as u64, "manifest"),
         ),
     }
 }
 
 /// Rounds up to whole seconds.
-fn round(time: Duration) -> Duration {
+fn ceil_seconds(time: Duration) -> Duration {
     Duration::from_secs((time.as_millis() as u64).div_ceil(1_000))
 }
 
@@ -196,12 +199,12 @@ mod tests {
             bytes: 5 << 30,
         };
         assert_eq!(
-            text(checked),
+            progress_text(checked),
             "3 of 12 partitions, 1,842 objects with 5.0 GiB"
         );
-        let left = Duration::from_millis(599_100);
+        let remaining = Duration::from_millis(599_100);
         assert_eq!(
-            text(Progress::WaitingAfterFence { remaining: left }),
+            progress_text(Progress::WaitingAfterFence { remaining }),
             "waiting for the fence, 10m left"
         );
     }

@@ -3,17 +3,17 @@
 use headwater_broker::restore::{PartitionReport, RestoreReport, TopicReport};
 use serde::Serialize;
 
-use crate::output::{Answer, columns, facts};
-use crate::units::{show_bytes, show_count, show_many};
+use crate::output::{Printable, columns, key_values};
+use crate::units::{format_bytes, format_count, pluralize};
 
 #[derive(Serialize)]
 #[serde(transparent)]
 pub(super) struct ReportView(pub(super) RestoreReport);
 
-impl Answer for ReportView {
+impl Printable for ReportView {
     fn table(&self) -> String {
         let ReportView(report) = self;
-        let mut parts = vec![head(report)];
+        let mut parts = vec![heading(report)];
         if !report.topics.is_empty() {
             parts.push(partitions(report));
         }
@@ -22,7 +22,7 @@ impl Answer for ReportView {
             parts.push(problems);
         }
         parts.extend(notes(report));
-        parts.push(next(report));
+        parts.push(next_steps(report));
         parts.join("\n\n")
     }
 
@@ -32,7 +32,7 @@ impl Answer for ReportView {
     }
 }
 
-fn head(report: &RestoreReport) -> String {
+fn heading(report: &RestoreReport) -> String {
     let snapshot = match (report.snapshot_revision, &report.snapshot_time) {
         (None, _) => "none; topics are as their own objects say".to_owned(),
         (Some(revision), None) => format!("revision {revision}"),
@@ -58,7 +58,7 @@ fn head(report: &RestoreReport) -> String {
         pairs.push(("groups", report.groups.to_string()));
     }
     pairs.push(("old objects", objects.to_owned()));
-    facts(&pairs)
+    key_values(&pairs)
 }
 
 fn partitions(report: &RestoreReport) -> String {
@@ -73,13 +73,13 @@ fn partitions(report: &RestoreReport) -> String {
     let row = |topic: &TopicReport, partition: &PartitionReport| {
         vec![
             format!("{}/{}", topic.topic, partition.partition),
-            show_count(partition.log_start_offset),
-            show_count(partition.end_offset),
-            show_count(partition.objects),
-            show_bytes(partition.bytes),
+            format_count(partition.log_start_offset),
+            format_count(partition.end_offset),
+            format_count(partition.objects),
+            format_bytes(partition.bytes),
             match partition.problems_total {
                 0 => String::new(),
-                problems => show_count(problems),
+                problems => format_count(problems),
             },
         ]
     };
@@ -117,7 +117,7 @@ fn problems(report: &RestoreReport) -> String {
     let header = ["partition", "offsets", "problem", "object", "detail"];
     let mut text = columns(&header, &[], rows);
     if hidden > 0 {
-        text.push_str(&format!("\nand {} more", show_many(hidden, "problem")));
+        text.push_str(&format!("\nand {} more", pluralize(hidden, "problem")));
     }
     text
 }
@@ -161,23 +161,23 @@ fn notes(report: &RestoreReport) -> Option<String> {
     (!lines.is_empty()).then(|| lines.join("\n"))
 }
 
-fn next(report: &RestoreReport) -> String {
-    let of: Vec<_> = report
+fn next_steps(report: &RestoreReport) -> String {
+    let partitions: Vec<_> = report
         .topics
         .iter()
         .flat_map(|topic| &topic.partitions)
         .collect();
-    let bytes = of.iter().map(|partition| partition.bytes).sum();
-    let what = format!(
+    let bytes = partitions.iter().map(|partition| partition.bytes).sum();
+    let totals = format!(
         "{}, {}, {}",
-        show_many(report.topics.len() as u64, "topic"),
-        show_many(of.len() as u64, "partition"),
-        show_bytes(bytes)
+        pluralize(report.topics.len() as u64, "topic"),
+        pluralize(partitions.len() as u64, "partition"),
+        format_bytes(bytes)
     );
     match report.dry_run {
-        true => format!("nothing was written; {what} would be restored"),
+        true => format!("nothing was written; {totals} would be restored"),
         false => format!(
-            "✓ {what} restored. Records after each END were never uploaded. Start the broker:\n  {}",
+            "✓ {totals} restored. Records after each END were never uploaded. Start the broker:\n  {}",
             report.start_command
         ),
     }
@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn the_report_says_where_each_partition_ends_what_is_wrong_and_what_to_do() {
+    fn report_lists_end_offsets_problems_and_next_steps() {
         let id = "00000000-0000-0000-0000-000000000000";
         let expected = format!(
             "from          s3://logs/prod\n\
@@ -264,18 +264,18 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_exit_code_5() {
-        let failure = super::super::judge(&ReportView(report())).unwrap_err();
+    fn missing_objects_cause_exit_code_5() {
+        let failure = super::super::check_problems(&ReportView(report())).unwrap_err();
         assert_eq!(failure.exit, Exit::Partial);
         assert!(
             failure
                 .to_string()
                 .contains("1 object is missing or damaged")
         );
-        let whole = RestoreReport {
+        let intact = RestoreReport {
             problems_total: 0,
             ..report()
         };
-        assert!(super::super::judge(&ReportView(whole)).is_ok());
+        assert!(super::super::check_problems(&ReportView(intact)).is_ok());
     }
 }

@@ -51,18 +51,18 @@ Nothing is changed. Without --quick every object is read whole, which object sto
 pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     match command {
         Command::Status { topics, output } => {
-            let doing = "ask for the state of the tier";
-            let (admin, target, coverage) = session.reporter(doing).await?;
-            let Some(topics) = named(&admin, &target, &topics, doing).await? else {
-                return nothing(session, &target);
+            let action = "ask for the state of the tier";
+            let (admin, target, coverage) = session.reporter(action).await?;
+            let Some(topics) = resolve_topics(&admin, &target, &topics, action).await? else {
+                return note_no_topics(session, &target);
             };
             let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
             let status = admin.tier_status(&topics).await;
-            let status = status.map_err(|error| Failure::from_client(doing, &error))?;
-            let coverage = coverage.without(status.unanswered.clone());
+            let status = status.map_err(|error| Failure::from_client(action, &error))?;
+            let coverage = coverage.with_unanswered(status.unanswered.clone());
             let mut view = status::StatusView::from(status);
             if coverage.single_broker {
-                view.forget_totals();
+                view.clear_totals();
             }
             coverage.print(session, output.output, &view)
         }
@@ -74,11 +74,11 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
 
 /// Resolves the topics to query, where an empty list means all. Returns `None` if the selected
 /// namespace has no topics.
-async fn named(
+async fn resolve_topics(
     admin: &Admin,
     target: &Target,
     topics: &[String],
-    doing: &str,
+    action: &str,
 ) -> Outcome<Option<Vec<String>>> {
     if !topics.is_empty() {
         return Ok(Some(topics.iter().map(|name| target.topic(name)).collect()));
@@ -87,14 +87,14 @@ async fn named(
         return Ok(Some(Vec::new()));
     };
     let listed = admin.list_topics(Some(namespace)).await;
-    let listed = listed.map_err(|error| Failure::from_client(doing, &error))?;
+    let listed = listed.map_err(|error| Failure::from_client(action, &error))?;
     let names: Vec<_> = listed.into_iter().map(|topic| topic.name).collect();
     Ok((!names.is_empty()).then_some(names))
 }
 
-fn nothing(session: &Session, target: &Target) -> Outcome {
+fn note_no_topics(session: &Session, target: &Target) -> Outcome {
     let namespace = target.namespace.as_deref().unwrap_or_default();
     let note = format!("there are no topics in namespace {namespace}");
-    session.talk.note(note);
+    session.ui.note(note);
     Ok(())
 }

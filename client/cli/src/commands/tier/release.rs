@@ -40,26 +40,26 @@ pub(crate) struct Args {
 
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let options = ReleaseOptions {
-        cluster: uuid(&args.cluster)?,
-        holder: uuid(&args.holder)?,
+        cluster: parse_uuid(&args.cluster)?,
+        holder: parse_uuid(&args.holder)?,
         from: args.from,
         credentials_dir: args.credentials_dir,
     };
     let (cluster, holder) = (options.cluster, options.holder);
-    let question = format!(
+    let prompt = format!(
         "let cluster {cluster} delete its objects again? Cluster {holder} loses the records in them"
     );
-    session.talk.confirm(&question, args.yes)?;
+    session.ui.confirm(&prompt, args.yes)?;
     let released = release(options).await;
     released
         .map_err(|error| Failure::new("cannot release the objects").why(format!("{error:#}")))?;
-    session.talk.note(format!(
+    session.ui.note(format!(
         "cluster {holder} no longer holds the objects of cluster {cluster}; deletion resumes within a minute"
     ));
     Ok(())
 }
 
-fn uuid<T: FromStr>(text: &str) -> Outcome<T> {
+fn parse_uuid<T: FromStr>(text: &str) -> Outcome<T> {
     text.parse().map_err(|_| {
         Failure::usage(format!("{text:?} is not a cluster UUID"))
             .fix("run `headwater cluster health` on the old cluster; the finding TIER_HELD has both UUIDs")

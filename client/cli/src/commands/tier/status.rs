@@ -5,10 +5,10 @@ use std::time::Duration;
 use headwater_client::types::{GetTierStatusResponse, PartitionTierStatus, TierInfo};
 use serde::Serialize;
 
-use crate::coverage::show_known;
-use crate::moment::show_utc;
-use crate::output::{Answer, columns, facts};
-use crate::units::{show_age, show_bytes, show_count, show_many};
+use crate::coverage::format_known;
+use crate::output::{Printable, columns, key_values};
+use crate::timestamp::format_utc;
+use crate::units::{format_age, format_bytes, format_count, pluralize};
 
 /// The tier, and its partitions.
 #[derive(Serialize)]
@@ -68,7 +68,7 @@ impl From<GetTierStatusResponse> for StatusView {
         };
         let mut partitions = view.partitions.iter();
         if !status.unanswered.is_empty() || partitions.any(|it| it.backlog_bytes.is_none()) {
-            view.forget_totals();
+            view.clear_totals();
         }
         if let Some(tier) = &mut view.tier
             && view.partitions.iter().any(|it| it.tiered_bytes.is_none())
@@ -81,7 +81,7 @@ impl From<GetTierStatusResponse> for StatusView {
 
 impl StatusView {
     /// Marks the totals as unknown. Totals that omit a broker or a partition would be too low.
-    pub(super) fn forget_totals(&mut self) {
+    pub(super) fn clear_totals(&mut self) {
         if let Some(tier) = &mut self.tier {
             tier.upload_backlog_bytes = None;
             tier.tiered_bytes = None;
@@ -132,7 +132,7 @@ impl From<PartitionTierStatus> for PartitionView {
 }
 
 /// Clamps a negative value to zero.
-fn natural(value: i64) -> u64 {
+fn non_negative(value: i64) -> u64 {
     u64::try_from(value).unwrap_or(0)
 }
 
@@ -145,7 +145,7 @@ impl TierView {
             return "reachable".to_owned();
         }
         let since = match self.last_success_time_ms {
-            Some(time_ms) => format!("last answer {}", show_utc(time_ms)),
+            Some(time_ms) => format!("last answer {}", format_utc(time_ms)),
             None => "no answer since the broker started".to_owned(),
         };
         match self.last_error.as_str() {
@@ -158,16 +158,16 @@ impl TierView {
         let mut pairs = vec![
             ("tier", self.url.clone()),
             ("state", self.state()),
-            ("in the tier", show_known(self.tiered_bytes, show_bytes)),
+            ("in the tier", format_known(self.tiered_bytes, format_bytes)),
             (
                 "to upload",
-                show_known(self.upload_backlog_bytes, show_bytes),
+                format_known(self.upload_backlog_bytes, format_bytes),
             ),
         ];
         if let Some(objects @ 1..) = self.garbage_objects {
-            pairs.push(("to delete", show_many(objects, "object")));
+            pairs.push(("to delete", pluralize(objects, "object")));
         }
-        facts(&pairs)
+        key_values(&pairs)
     }
 }
 
@@ -177,11 +177,11 @@ impl PartitionView {
     }
 
     fn row(&self) -> Vec<String> {
-        let count = |value| show_known(value, show_count);
-        let waiting = |age_ms| show_age(Duration::from_millis(natural(age_ms)));
+        let count = |value| format_known(value, format_count);
+        let waiting = |age_ms| format_age(Duration::from_millis(non_negative(age_ms)));
         let backlog = match self.backlog_segments {
             Some(0) => String::new(),
-            _ => show_known(self.backlog_bytes, show_bytes),
+            _ => format_known(self.backlog_bytes, format_bytes),
         };
         let uploading = match self.uploading_segments {
             Some(0) => String::new(),
@@ -197,8 +197,8 @@ impl PartitionView {
                 (end, _) => count(end),
             },
             count(self.high_watermark),
-            show_known(self.local_bytes, show_bytes),
-            show_known(self.tiered_bytes, show_bytes),
+            format_known(self.local_bytes, format_bytes),
+            format_known(self.tiered_bytes, format_bytes),
             count(self.tiered_segments),
             uploading,
             backlog,
@@ -207,7 +207,7 @@ impl PartitionView {
     }
 }
 
-impl Answer for StatusView {
+impl Printable for StatusView {
     fn table(&self) -> String {
         let mut text = match &self.tier {
             Some(tier) => tier.table(),
@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn partitions_stand_below_the_tier_and_failures_below_them() {
+    fn table_lists_the_tier_then_partitions_then_failures() {
         let text = StatusView::from(status()).table();
         assert_eq!(
             text,
@@ -326,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tier_that_does_not_answer_says_since_when_and_why() {
+    fn unreachable_tier_shows_last_success_and_error() {
         let mut status = status();
         let tier = status.tier.as_mut().unwrap();
         tier.reachable = false;
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cluster_without_a_tier_says_how_to_have_one() {
+    fn cluster_without_a_tier_names_the_setting() {
         let view = StatusView::from(GetTierStatusResponse::default());
         assert!(view.table().contains("tier.url"));
         assert_eq!(

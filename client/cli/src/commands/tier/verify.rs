@@ -10,12 +10,12 @@ use headwater_client::types::{
 use indicatif::ProgressBar;
 use serde::Serialize;
 
-use crate::coverage::show_known;
+use crate::coverage::format_known;
 use crate::failure::{Failure, Outcome};
-use crate::output::{Answer, OutputArgs, columns};
+use crate::output::{OutputArgs, Printable, columns};
 use crate::session::Session;
-use crate::talk::Talk;
-use crate::units::{show_bytes, show_count, show_many};
+use crate::ui::Ui;
+use crate::units::{format_bytes, format_count, pluralize};
 
 /// Maximum problems shown. An emptied bucket yields one identical problem per object.
 const PROBLEMS_MAX: usize = 1000;
@@ -34,41 +34,45 @@ pub(crate) struct Args {
 }
 
 pub(super) async fn run(args: Args, session: &Session) -> Outcome {
-    let doing = "check the tier";
-    let (admin, target, coverage) = session.reporter(doing).await?;
-    let Some(topics) = super::named(&admin, &target, &args.topics, doing).await? else {
-        return super::nothing(session, &target);
+    let action = "check the tier";
+    let (admin, target, coverage) = session.reporter(action).await?;
+    let Some(topics) = super::resolve_topics(&admin, &target, &args.topics, action).await? else {
+        return super::note_no_topics(session, &target);
     };
     let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
     let events = admin.verify_tier(&topics, !args.quick).await;
-    let events = events.map_err(|error| Failure::from_client(doing, &error))?;
-    let mut found = Verification::default();
-    let outcome = gather(events, &mut found, session.talk).await;
-    if let Some(summary) = found.summary.as_mut().filter(|_| coverage.single_broker) {
+    let events = events.map_err(|error| Failure::from_client(action, &error))?;
+    let mut verification = Verification::default();
+    let outcome = collect_events(events, &mut verification, session.ui).await;
+    if let Some(summary) = verification
+        .summary
+        .as_mut()
+        .filter(|_| coverage.single_broker)
+    {
         summary.partitions_unchecked = None;
     }
     // Print the problems found before a failure too.
-    if outcome.is_ok() || found.count > 0 {
-        coverage.print(session, args.output.output, &found)?;
+    if outcome.is_ok() || verification.count > 0 {
+        coverage.print(session, args.output.output, &verification)?;
     }
     outcome?;
-    found.judge()
+    verification.outcome()
 }
 
 /// Consumes events until the summary arrives.
-async fn gather(
+async fn collect_events(
     events: impl Stream<Item = Result<TierEvent, Error>>,
-    found: &mut Verification,
-    talk: Talk,
+    verification: &mut Verification,
+    ui: Ui,
 ) -> Outcome {
     let mut events = pin!(events);
-    let mut bar = Bar::new(talk);
+    let mut bar = LazyProgressBar::new(ui);
     loop {
         match events.next().await {
             Some(Ok(TierEvent::Progress(progress))) => bar.show(&progress),
-            Some(Ok(TierEvent::Problem(problem))) => found.add(problem),
+            Some(Ok(TierEvent::Problem(problem))) => verification.add(problem),
             Some(Ok(TierEvent::Summary(summary))) => {
-                found.summary = Some(summary.into());
+                verification.summary = Some(summary.into());
                 return Ok(());
             }
             Some(Err(error)) => {
@@ -84,30 +88,30 @@ async fn gather(
 }
 
 /// A progress bar that appears once the total size is known.
-struct Bar {
-    talk: Talk,
+struct LazyProgressBar {
+    ui: Ui,
     bar: Option<ProgressBar>,
 }
 
-impl Bar {
-    fn new(talk: Talk) -> Bar {
-        Bar { talk, bar: None }
+impl LazyProgressBar {
+    fn new(ui: Ui) -> LazyProgressBar {
+        LazyProgressBar { ui, bar: None }
     }
 
     fn show(&mut self, progress: &VerifyTierProgress) {
-        let natural = |bytes: i64| u64::try_from(bytes).unwrap_or(0);
-        let Some(total) = progress.bytes_total.map(natural) else {
+        let non_negative = |bytes: i64| u64::try_from(bytes).unwrap_or(0);
+        let Some(total) = progress.bytes_total.map(non_negative) else {
             return;
         };
         let bar = self
             .bar
-            .get_or_insert_with(|| self.talk.progress(Some(total)));
+            .get_or_insert_with(|| self.ui.progress(Some(total)));
         bar.set_length(total);
-        bar.set_position(natural(progress.bytes));
+        bar.set_position(non_negative(progress.bytes));
     }
 }
 
-impl Drop for Bar {
+impl Drop for LazyProgressBar {
     fn drop(&mut self) {
         if let Some(bar) = &self.bar {
             bar.finish_and_clear();
@@ -199,9 +203,9 @@ impl Verification {
     }
 
     /// Fails if there are problems or unchecked partitions.
-    fn judge(&self) -> Outcome {
-        let said = self.summary.as_ref().map_or(0, |summary| summary.problems);
-        let count = usize::try_from(said).unwrap_or(0).max(self.count);
+    fn outcome(&self) -> Outcome {
+        let reported = self.summary.as_ref().map_or(0, |summary| summary.problems);
+        let count = usize::try_from(reported).unwrap_or(0).max(self.count);
         if count == 0 {
             let incomplete = Failure::new("not every partition was verified");
             return match self.summary.as_ref().map(|it| it.partitions_unchecked) {
@@ -216,7 +220,7 @@ impl Verification {
         }
         let failure = Failure::new(format!(
             "the tier failed verification: {}",
-            show_many(count as u64, "problem")
+            pluralize(count as u64, "problem")
         ));
         let unreadable = "run the same command again: the object store may have been unreachable";
         Err(match self.lost {
@@ -226,7 +230,7 @@ impl Verification {
             lost => failure
                 .why(format!(
                     "records of {} have no readable copy",
-                    show_many(lost as u64, "object")
+                    pluralize(lost as u64, "object")
                 ))
                 .fix(
                     "recover the objects from bucket versions or a backup; until then, do not \
@@ -236,7 +240,7 @@ impl Verification {
     }
 }
 
-impl Answer for Verification {
+impl Printable for Verification {
     fn table(&self) -> String {
         let mut parts = Vec::new();
         if !self.problems.is_empty() {
@@ -262,27 +266,27 @@ impl Answer for Verification {
         }
         let hidden = self.count - self.problems.len();
         if hidden > 0 {
-            parts.push(format!("and {} more", show_many(hidden as u64, "problem")));
+            parts.push(format!("and {} more", pluralize(hidden as u64, "problem")));
         }
         if let Some(summary) = &self.summary {
-            let bytes = show_bytes(u64::try_from(summary.bytes).unwrap_or(0));
-            let what = format!(
+            let bytes = format_bytes(u64::try_from(summary.bytes).unwrap_or(0));
+            let totals = format!(
                 "{}, {bytes}, of {}",
-                show_many(summary.objects, "object"),
-                show_many(summary.partitions, "partition")
+                pluralize(summary.objects, "object"),
+                pluralize(summary.partitions, "partition")
             );
             let unchecked = summary.partitions_unchecked;
             parts.push(match (summary.problems, summary.checksums) {
                 (problems, _) if unchecked != Some(0) => format!(
-                    "✗ {what}: {}; partitions not checked: {}",
-                    show_many(problems, "problem"),
-                    show_known(unchecked, show_count)
+                    "✗ {totals}: {}; partitions not checked: {}",
+                    pluralize(problems, "problem"),
+                    format_known(unchecked, format_count)
                 ),
-                (0, true) => format!("✓ {what}: all present and intact"),
+                (0, true) => format!("✓ {totals}: all present and intact"),
                 (0, false) => format!(
-                    "✓ {what}: all present with the right size; checksums were not compared"
+                    "✓ {totals}: all present with the right size; checksums were not compared"
                 ),
-                (problems, _) => format!("✗ {what}: {}", show_many(problems, "problem")),
+                (problems, _) => format!("✗ {totals}: {}", pluralize(problems, "problem")),
             });
         }
         parts.join("\n\n")
@@ -298,7 +302,7 @@ impl Answer for Verification {
 mod tests {
     use super::*;
     use crate::failure::Exit;
-    use crate::talk::ColorChoice;
+    use crate::ui::ColorChoice;
 
     fn problem(kind: TierProblemKind, held_locally: bool) -> TierEvent {
         TierEvent::Problem(TierProblem {
@@ -325,29 +329,33 @@ mod tests {
     }
 
     async fn check(events: Vec<TierEvent>) -> (Outcome, Verification) {
-        let mut found = Verification::default();
+        let mut verification = Verification::default();
         let events = futures::stream::iter(events.into_iter().map(Ok));
-        let talk = Talk::new(ColorChoice::Never, true);
-        let outcome = gather(events, &mut found, talk).await;
-        (outcome.and_then(|()| found.judge()), found)
+        let ui = Ui::new(ColorChoice::Never, true);
+        let outcome = collect_events(events, &mut verification, ui).await;
+        (outcome.and_then(|()| verification.outcome()), verification)
     }
 
     #[tokio::test]
-    async fn a_whole_tier_is_one_line_and_no_failure() {
-        let (outcome, found) = check(vec![summary(0, true)]).await;
+    async fn intact_tier_prints_one_line_and_succeeds() {
+        let (outcome, verification) = check(vec![summary(0, true)]).await;
         assert!(outcome.is_ok());
         assert_eq!(
-            found.table(),
+            verification.table(),
             "✓ 1,842 objects, 5.0 GiB, of 6 partitions: all present and intact"
         );
-        let (_, found) = check(vec![summary(0, false)]).await;
-        assert!(found.table().ends_with("checksums were not compared"));
+        let (_, verification) = check(vec![summary(0, false)]).await;
+        assert!(
+            verification
+                .table()
+                .ends_with("checksums were not compared")
+        );
     }
 
     #[tokio::test]
-    async fn what_is_nowhere_is_told_from_what_the_disks_still_hold() {
+    async fn lost_records_are_distinguished_from_records_still_on_disk() {
         let missing = problem(TierProblemKind::Missing, false);
-        let (outcome, found) = check(vec![missing, summary(1, true)]).await;
+        let (outcome, verification) = check(vec![missing, summary(1, true)]).await;
         let failure = outcome.unwrap_err();
         assert_eq!(failure.exit, Exit::Error);
         assert!(
@@ -356,7 +364,7 @@ mod tests {
                 .contains("records of 1 object have no readable copy")
         );
         assert_eq!(
-            found.table(),
+            verification.table(),
             "PARTITION       OFFSETS   PROBLEM   ON DISK   OBJECT        DETAIL\n\
              shop/orders/3   0..100    missing   no        c/t/3/0-1-u   no such object\n\
              \n\
@@ -374,33 +382,33 @@ mod tests {
 
     #[tokio::test]
     async fn an_unchecked_partition_is_a_failure() {
-        let (outcome, found) = check(vec![TierEvent::Summary(VerifyTierSummary {
+        let (outcome, verification) = check(vec![TierEvent::Summary(VerifyTierSummary {
             partitions_unchecked: Some(2),
             ..VerifyTierSummary::default()
         })])
         .await;
         assert_eq!(outcome.unwrap_err().exit, Exit::Error);
-        assert!(found.table().ends_with("partitions not checked: 2"));
+        assert!(verification.table().ends_with("partitions not checked: 2"));
     }
 
     #[tokio::test]
-    async fn a_check_that_breaks_off_is_a_failure_and_keeps_what_it_found() {
-        let (outcome, found) = check(vec![problem(TierProblemKind::Length, true)]).await;
+    async fn interrupted_verification_fails_and_keeps_its_problems() {
+        let (outcome, verification) = check(vec![problem(TierProblemKind::Length, true)]).await;
         let failure = outcome.unwrap_err();
         assert!(failure.to_string().contains("ended early"));
-        assert_eq!(found.names(), ["c/t/3/0-1-u"]);
+        assert_eq!(verification.names(), ["c/t/3/0-1-u"]);
     }
 
     #[test]
-    fn what_is_shown_is_bounded_and_what_is_counted_is_not() {
-        let mut found = Verification::default();
+    fn listed_problems_are_limited_but_all_are_counted() {
+        let mut verification = Verification::default();
         for _ in 0..=PROBLEMS_MAX {
             if let TierEvent::Problem(problem) = problem(TierProblemKind::Missing, false) {
-                found.add(problem);
+                verification.add(problem);
             }
         }
-        assert_eq!(found.problems.len(), PROBLEMS_MAX);
-        assert!(found.table().ends_with("and 1 problem more"));
-        assert!(found.judge().is_err());
+        assert_eq!(verification.problems.len(), PROBLEMS_MAX);
+        assert!(verification.table().ends_with("and 1 problem more"));
+        assert!(verification.outcome().is_err());
     }
 }

@@ -3,9 +3,9 @@
 use serde::Serialize;
 
 use crate::failure::{Exit, Failure, Outcome};
-use crate::output::{Answer, OutputArgs, columns, print};
+use crate::output::{OutputArgs, Printable, columns, print};
 use crate::session::Session;
-use crate::units::show_many;
+use crate::units::pluralize;
 
 /// Delete topics and their records permanently
 #[derive(Debug, clap::Args)]
@@ -27,8 +27,8 @@ pub(crate) struct RecordArgs {
     #[arg(short, long = "partition", value_name = "N")]
     partitions: Vec<u32>,
     /// Delete records below this offset; `end` deletes all
-    #[arg(long, value_name = "OFFSET|end", value_parser = before)]
-    before: Before,
+    #[arg(long, value_name = "OFFSET|end", value_parser = parse_before)]
+    before: DeleteBefore,
     /// Skip confirmation
     #[arg(short, long)]
     yes: bool,
@@ -38,14 +38,14 @@ pub(crate) struct RecordArgs {
 
 /// The new log start offset. `None` means the high watermark.
 #[derive(Clone, Copy, Debug)]
-struct Before(Option<u64>);
+struct DeleteBefore(Option<u64>);
 
-fn before(text: &str) -> Result<Before, String> {
+fn parse_before(text: &str) -> Result<DeleteBefore, String> {
     match text {
-        "end" => Ok(Before(None)),
+        "end" => Ok(DeleteBefore(None)),
         _ => text
             .parse()
-            .map(|offset| Before(Some(offset)))
+            .map(|offset| DeleteBefore(Some(offset)))
             .map_err(|_| {
                 format!("{text:?} is not an offset; write a number, or end for all records")
             }),
@@ -53,9 +53,9 @@ fn before(text: &str) -> Result<Before, String> {
 }
 
 /// Deletes the topics, continuing after a failure.
-pub(super) async fn topics(args: TopicArgs, session: &Session) -> Outcome {
+pub(super) async fn delete_topics(args: TopicArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("delete topics").await?;
-    let (mut found, mut described) = (Vec::new(), Vec::new());
+    let (mut topics, mut described) = (Vec::new(), Vec::new());
     for topic in &args.topics {
         let topic = super::get(&admin, &target.topic(topic)).await?;
         let partitions = admin.list_partitions(&topic.name).await;
@@ -65,31 +65,31 @@ pub(super) async fn topics(args: TopicArgs, session: &Session) -> Outcome {
             .map(|p| p.high_watermark - p.log_start_offset);
         let records = match partitions.iter().any(|partition| partition.unreported) {
             true => "an unknown number of records".to_owned(),
-            false => show_many(held.sum::<i64>(), "record"),
+            false => pluralize(held.sum::<i64>(), "record"),
         };
         described.push(format!("{} with {records}", topic.name));
-        found.push(topic);
+        topics.push(topic);
     }
-    let question = format!("delete {} permanently?", described.join(", "));
-    session.talk.confirm(&question, args.yes)?;
+    let prompt = format!("delete {} permanently?", described.join(", "));
+    session.ui.confirm(&prompt, args.yes)?;
     let mut failures = Vec::new();
-    for topic in &found {
+    for topic in &topics {
         // Delete by id, so that a topic recreated under the same name since the prompt is safe.
         match admin.delete_topic(&topic.name, Some(&topic.topic_id)).await {
-            Ok(()) => session.talk.note(format!("{} deleted", topic.name)),
+            Ok(()) => session.ui.note(format!("{} deleted", topic.name)),
             Err(error) => failures.push(super::failed("delete", &topic.name, &error)),
         }
     }
     let count = failures.len();
     match failures.into_iter().next() {
         None => Ok(()),
-        Some(failure) if count == found.len() => Err(failure),
+        Some(failure) if count == topics.len() => Err(failure),
         Some(failure) => Err(failure.exit(Exit::Partial)),
     }
 }
 
 /// Advances the partitions' log start offsets.
-pub(super) async fn records(args: RecordArgs, session: &Session) -> Outcome {
+pub(super) async fn delete_records(args: RecordArgs, session: &Session) -> Outcome {
     let (admin, target) = session.admin("delete records").await?;
     let name = target.topic(&args.topic);
     let topic = super::get(&admin, &name).await?;
@@ -101,30 +101,30 @@ pub(super) async fn records(args: RecordArgs, session: &Session) -> Outcome {
         Some(offset) => format!("records below offset {offset}"),
         None => "all records".to_owned(),
     };
-    let places = match args.partitions.len() {
+    let scope = match args.partitions.len() {
         0 => "in every partition".to_owned(),
         _ => format!("in partition {}", join(&args.partitions)),
     };
-    session.talk.confirm(
-        &format!("delete {below} of {name} {places} permanently?"),
+    session.ui.confirm(
+        &format!("delete {below} of {name} {scope} permanently?"),
         args.yes,
     )?;
     let request: Vec<_> = partitions.iter().map(|p| (*p, args.before.0)).collect();
-    let answers = admin.delete_records(&name, &request).await;
-    let answers = answers.map_err(|error| super::failed("delete records of", &name, &error))?;
+    let responses = admin.delete_records(&name, &request).await;
+    let responses = responses.map_err(|error| super::failed("delete records of", &name, &error))?;
     let mut done = Vec::new();
     let mut failures = Vec::new();
-    for answer in answers {
-        match answer.error {
-            None => done.push(Deleted {
-                partition: answer.partition,
-                log_start_offset: answer.log_start_offset,
+    for response in responses {
+        match response.error {
+            None => done.push(DeletedRecordsView {
+                partition: response.partition,
+                log_start_offset: response.log_start_offset,
             }),
             Some(error) => {
-                let place = format!("{name}/{}", answer.partition);
+                let partition_name = format!("{name}/{}", response.partition);
                 let error = headwater_client::Error::from(error);
                 failures.push(Failure::from_client(
-                    &format!("delete records of {place}"),
+                    &format!("delete records of {partition_name}"),
                     &error,
                 ));
             }
@@ -149,18 +149,18 @@ fn join(numbers: &[u32]) -> String {
 
 #[derive(Serialize)]
 struct DeletedList {
-    partitions: Vec<Deleted>,
+    partitions: Vec<DeletedRecordsView>,
 }
 
 #[derive(Serialize)]
-struct Deleted {
+struct DeletedRecordsView {
     partition: i32,
     log_start_offset: i64,
 }
 
-impl Answer for DeletedList {
+impl Printable for DeletedList {
     fn table(&self) -> String {
-        let row = |deleted: &Deleted| {
+        let row = |deleted: &DeletedRecordsView| {
             vec![
                 deleted.partition.to_string(),
                 deleted.log_start_offset.to_string(),

@@ -16,7 +16,7 @@ use crate::commands::listing::ListArgs;
 use crate::failure::{Failure, Outcome};
 use crate::output::{OutputArgs, print};
 use crate::session::Session;
-use crate::units::show_many;
+use crate::units::pluralize;
 
 /// Create, show and change topics
 #[derive(Debug, clap::Subcommand)]
@@ -116,17 +116,17 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                     } else {
                         "created"
                     };
-                    let partitions = show_many(created.partitions, "partition");
+                    let partitions = pluralize(created.partitions, "partition");
                     let note = format!("{} {done} with {partitions}", created.name);
-                    session.talk.note(note);
-                    answer(output, &created)
+                    session.ui.note(note);
+                    print_topic(output, &created)
                 }
                 Err(error) if if_not_exists && Failure::topic_exists(&error) => {
-                    let there = get(&admin, &name).await?;
+                    let existing = get(&admin, &name).await?;
                     session
-                        .talk
-                        .note(format!("{} is there already", there.name));
-                    answer(output, &there)
+                        .ui
+                        .note(format!("{} is there already", existing.name));
+                    print_topic(output, &existing)
                 }
                 Err(error) => Err(failed("create", &name, &error)),
             }
@@ -137,12 +137,12 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let topics = admin.list_topics(namespace.as_deref()).await;
             let topics = topics.map_err(|error| Failure::from_client("list topics", &error))?;
             if topics.is_empty() {
-                let place = namespace.map_or(String::new(), |name| format!(" in namespace {name}"));
-                session.talk.note(format!(
-                    "there are no topics{place} yet; `headwater topic create NAME` creates one"
+                let scope = namespace.map_or(String::new(), |name| format!(" in namespace {name}"));
+                session.ui.note(format!(
+                    "there are no topics{scope} yet; `headwater topic create NAME` creates one"
                 ));
             }
-            let coverage = coverage.of_metadata();
+            let coverage = coverage.for_metadata();
             coverage.print(session, args.output.output, &TopicList::from(topics))
         }
         Command::Describe { topic, output } => {
@@ -152,7 +152,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let listed = admin.describe_partitions(&name).await;
             let listed = listed.map_err(|error| failed("describe", &name, &error))?;
             let description = TopicDescription::new(topic, listed.partitions);
-            let coverage = coverage.of_metadata().without(listed.unanswered);
+            let coverage = coverage.for_metadata().with_unanswered(listed.unanswered);
             coverage.print(session, output.output, &description)
         }
         Command::Edit {
@@ -177,8 +177,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 ..Topic::default()
             };
             if paths.iter().any(|path| RETENTION_PATHS.contains(path)) {
-                let told = yes || dry_run;
-                tiering::announce(&admin, session, &mut wanted, &paths, told).await?;
+                let skip_prompt = yes || dry_run;
+                tiering::preview(&admin, session, &mut wanted, &paths, skip_prompt).await?;
             }
             let changed = admin.update_topic(wanted, &paths, dry_run).await;
             let changed = changed.map_err(|error| failed("change", &name, &error))?;
@@ -187,8 +187,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             } else {
                 "changed"
             };
-            session.talk.note(format!("{} {done}", changed.name));
-            answer(output, &changed)
+            session.ui.note(format!("{} {done}", changed.name));
+            print_topic(output, &changed)
         }
         Command::AddPartitions {
             topic,
@@ -198,29 +198,27 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         } => {
             let (admin, target) = session.admin("add partitions").await?;
             let name = target.topic(&topic);
-            let now = show_many(get(&admin, &name).await?.partitions, "partition");
-            session.talk.confirm(
+            let current = pluralize(get(&admin, &name).await?.partitions, "partition");
+            session.ui.confirm(
                 &format!(
-                    "{name} has {now}; with {to}, new records of a key go to another partition \
+                    "{name} has {current}; with {to}, new records of a key go to another partition \
                      than its old ones. Continue?"
                 ),
                 yes,
             )?;
             let grown = admin.add_partitions(&name, to).await;
             let grown = grown.map_err(|error| failed("grow", &name, &error))?;
-            let partitions = show_many(grown.partitions, "partition");
-            session
-                .talk
-                .note(format!("{} has {partitions}", grown.name));
-            answer(output, &grown)
+            let partitions = pluralize(grown.partitions, "partition");
+            session.ui.note(format!("{} has {partitions}", grown.name));
+            print_topic(output, &grown)
         }
-        Command::Delete(args) => delete::topics(args, session).await,
-        Command::DeleteRecords(args) => delete::records(args, session).await,
+        Command::Delete(args) => delete::delete_topics(args, session).await,
+        Command::DeleteRecords(args) => delete::delete_records(args, session).await,
     }
 }
 
 /// Prints the topic after a change, except as a table, which would only repeat the note.
-fn answer(output: OutputArgs, topic: &Topic) -> Outcome {
+fn print_topic(output: OutputArgs, topic: &Topic) -> Outcome {
     match output.output {
         crate::output::Format::Table => Ok(()),
         format => print(format, &TopicView::from(topic.clone())),
@@ -234,6 +232,6 @@ async fn get(admin: &Admin, name: &str) -> Outcome<Topic> {
         .map_err(|error| failed("find", name, &error))
 }
 
-fn failed(doing: &str, name: &str, error: &Error) -> Failure {
-    Failure::from_client(&format!("{doing} topic {name}"), error)
+fn failed(action: &str, name: &str, error: &Error) -> Failure {
+    Failure::from_client(&format!("{action} topic {name}"), error)
 }

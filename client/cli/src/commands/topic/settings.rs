@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_given_becomes_the_config_and_its_paths() {
+    fn flags_become_the_config_and_its_paths() {
         let given = "--retention 2w --durability replicated --compression ZSTD --segment-bytes 10MB \
                      --segment-age 1h30m --min-in-sync-replicas 1 --tiering=false --local-retention 0 \
                      --local-retention-bytes unbounded";
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn minus_one_is_no_bound_and_no_flag() {
+    fn minus_one_means_unlimited_and_is_not_a_flag() {
         let config = parse(&["--retention", "-1", "--retention-bytes", "-1"])
             .unwrap()
             .config;
@@ -138,21 +138,21 @@ mod tests {
     }
 
     #[test]
-    fn default_names_the_path_and_leaves_the_value_out() {
+    fn default_sets_the_path_without_a_value() {
         let settings = parse(&["--local-retention-time", "default"]).unwrap();
         assert_eq!(settings.config, TopicConfig::default());
         assert_eq!(settings.paths, ["config.local_retention_ms"]);
     }
 
     #[test]
-    fn nonsense_is_refused_with_what_to_write() {
-        let refused = |flag: &str, value: &str, words: &str| {
+    fn invalid_value_is_rejected_with_the_expected_format() {
+        let rejected = |flag: &str, value: &str, words: &str| {
             let error = parse(&[flag, value]).unwrap_err().to_string();
             assert!(error.contains(flag) && error.contains(words), "{error}");
         };
-        refused("--retention", "7", "such as 10s, 7d or 1h30m, or forever");
-        refused("--message-bytes-max", "3GiB", "write 1KiB to 16MiB");
-        refused("--compression", "rar", "none, gzip, snappy, lz4, zstd");
-        refused("--tiering", "yes", "true, false");
+        rejected("--retention", "7", "such as 10s, 7d or 1h30m, or forever");
+        rejected("--message-bytes-max", "3GiB", "write 1KiB to 16MiB");
+        rejected("--compression", "rar", "none, gzip, snappy, lz4, zstd");
+        rejected("--tiering", "yes", "true, false");
     }
 }

@@ -8,11 +8,11 @@ use headwater_settings::{Effect, Units, delete_effect, tiering_effect};
 
 use crate::failure::Outcome;
 use crate::session::Session;
-use crate::units::{show_bytes, show_duration};
+use crate::units::{format_bytes, format_duration};
 
 const UNITS: Units = Units {
-    time: |ms| show_duration(Duration::from_millis(ms)),
-    size: show_bytes,
+    time: |ms| format_duration(Duration::from_millis(ms)),
+    size: format_bytes,
 };
 
 /// Prints the effect of updating `paths` to `wanted`, and prompts if it is risky, unless `yes` is
@@ -20,7 +20,7 @@ const UNITS: Units = Units {
 ///
 /// Also sets `wanted.revision`, so that the update fails if the topic has changed since the
 /// preview.
-pub(super) async fn announce(
+pub(super) async fn preview(
     admin: &Admin,
     session: &Session,
     wanted: &mut Topic,
@@ -32,12 +32,12 @@ pub(super) async fn announce(
     let after = admin.update_topic(wanted.clone(), paths, true).await;
     let after = after.map_err(|error| super::failed("change", &wanted.name, &error))?;
     let config = |topic: &Topic| topic.effective_config.unwrap_or_default();
-    let (is, shall) = (config(&before), config(&after));
-    let says = |effect: &Effect| format!("{}: {}", before.name, effect.description);
-    if let Some(effect) = deleted(&is, &shall) {
-        session.talk.note(says(&effect));
+    let (current, updated) = (config(&before), config(&after));
+    let message = |effect: &Effect| format!("{}: {}", before.name, effect.description);
+    if let Some(effect) = deletion_effect(&current, &updated) {
+        session.ui.note(message(&effect));
     }
-    let Some(effect) = effect(&is, &shall) else {
+    let Some(effect) = effect(&current, &updated) else {
         return Ok(());
     };
     // If the status is unavailable, assume a tier: a needless warning is better than a missing one.
@@ -45,14 +45,14 @@ pub(super) async fn announce(
     if status.is_ok_and(|status| status.tier.is_none()) {
         let note = "the cluster has no tier: this has no effect until the broker's setting tier.url \
                     names one";
-        session.talk.note(note);
+        session.ui.note(note);
         return Ok(());
     }
-    let says = says(&effect);
+    let message = message(&effect);
     if effect.needs_confirmation && !yes {
-        return session.talk.confirm(&format!("{says}. Go on?"), false);
+        return session.ui.confirm(&format!("{message}. Go on?"), false);
     }
-    session.talk.note(says);
+    session.ui.note(message);
     Ok(())
 }
 
@@ -62,7 +62,7 @@ fn effect(before: &TopicConfig, after: &TopicConfig) -> Option<Effect> {
 }
 
 /// The effect of a change on which records are deleted.
-fn deleted(before: &TopicConfig, after: &TopicConfig) -> Option<Effect> {
+fn deletion_effect(before: &TopicConfig, after: &TopicConfig) -> Option<Effect> {
     delete_effect(&(*before).into(), &(*after).into(), UNITS)
 }
 
@@ -79,9 +79,13 @@ mod tests {
         }
     }
 
-    fn check(before: TopicConfig, after: TopicConfig, asks: bool, words: &str) {
+    fn check(before: TopicConfig, after: TopicConfig, needs_confirmation: bool, words: &str) {
         let effect = effect(&before, &after).unwrap();
-        assert_eq!(effect.needs_confirmation, asks, "{}", effect.description);
+        assert_eq!(
+            effect.needs_confirmation, needs_confirmation,
+            "{}",
+            effect.description
+        );
         assert!(
             effect.description.contains(words),
             "{words}: {}",
@@ -92,7 +96,7 @@ mod tests {
     const DAY: i64 = 86_400_000;
 
     #[test]
-    fn turning_tiering_off_is_asked_and_says_what_stays_where() {
+    fn disabling_tiering_prompts_and_explains_where_records_stay() {
         check(
             config(true, DAY, -1),
             config(false, DAY, -1),
@@ -102,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn turning_tiering_on_says_when_local_copies_go() {
+    fn enabling_tiering_explains_when_local_copies_are_deleted() {
         let before = config(false, DAY, -1);
         let cases = [
             (DAY, -1, "1d after the records were appended"),
@@ -118,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn what_local_retention_drops_does_not_come_back() {
+    fn local_copies_dropped_by_retention_are_not_restored() {
         let day = config(true, DAY, -1);
         let hour = config(true, DAY / 24, -1);
         check(day, hour, false, "if you undo this");
@@ -126,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn without_tiering_local_retention_hardly_counts_and_no_change_says_nothing() {
+    fn local_retention_without_tiering_is_noted_and_no_change_has_no_effect() {
         let off = config(false, DAY, -1);
         check(off, config(false, 0, -1), false, "tiering is off");
         assert_eq!(effect(&off, &off), None);

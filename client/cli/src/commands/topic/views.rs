@@ -7,10 +7,10 @@ use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
-use crate::coverage::show_known;
-use crate::moment::show_utc;
-use crate::output::{Answer, columns, facts};
-use crate::units::{show_bytes, show_count, show_duration};
+use crate::coverage::format_known;
+use crate::output::{Printable, columns, key_values};
+use crate::timestamp::format_utc;
+use crate::units::{format_bytes, format_count, format_duration};
 
 #[derive(Serialize)]
 pub(super) struct TopicView {
@@ -64,26 +64,26 @@ impl ConfigView {
 }
 
 /// Formats a setting's value for display.
-fn shown(setting: &Setting, number: i64) -> String {
+fn format_setting(setting: &Setting, number: i64) -> String {
     match (setting.form, u64::try_from(number)) {
         (Form::TimeOrForever(..), Err(_)) => "forever".to_owned(),
         (Form::SizeOrUnlimited(..), Err(_)) => "unbounded".to_owned(),
         (Form::Time(..) | Form::TimeOrForever(..), Ok(ms)) => {
-            show_duration(Duration::from_millis(ms))
+            format_duration(Duration::from_millis(ms))
         }
-        (Form::Size(..) | Form::SizeOrUnlimited(..), Ok(bytes)) => show_bytes(bytes),
+        (Form::Size(..) | Form::SizeOrUnlimited(..), Ok(bytes)) => format_bytes(bytes),
         (form, _) => form.format_plain(number),
     }
 }
 
-impl Answer for TopicView {
+impl Printable for TopicView {
     fn table(&self) -> String {
-        facts(&[
+        key_values(&[
             ("name", self.name.clone()),
             ("id", self.topic_id.clone()),
             ("partitions", self.partitions.to_string()),
             ("replication", self.replication_factor.to_string()),
-            ("created", show_utc(self.create_time_ms)),
+            ("created", format_utc(self.create_time_ms)),
         ])
     }
 
@@ -105,7 +105,7 @@ impl From<Vec<Topic>> for TopicList {
     }
 }
 
-impl Answer for TopicList {
+impl Printable for TopicList {
     fn table(&self) -> String {
         if self.topics.is_empty() {
             return String::new();
@@ -113,8 +113,10 @@ impl Answer for TopicList {
         let row = |topic: &TopicView| {
             let setting = |name: &str| {
                 let mut given = topic.effective_config.given();
-                let found = given.find(|(setting, _)| setting.name == name);
-                found.map_or(String::new(), |(setting, number)| shown(setting, number))
+                let entry = given.find(|(setting, _)| setting.name == name);
+                entry.map_or(String::new(), |(setting, number)| {
+                    format_setting(setting, number)
+                })
             };
             let retention = match topic.effective_config.0.cleanup_policy() {
                 CleanupPolicy::Compact => "forever".to_owned(),
@@ -125,7 +127,7 @@ impl Answer for TopicList {
                 topic.partitions.to_string(),
                 retention,
                 setting("durability"),
-                show_utc(topic.create_time_ms),
+                format_utc(topic.create_time_ms),
             ]
         };
         let header = ["name", "partitions", "retention", "durability", "created"];
@@ -190,15 +192,15 @@ impl TopicDescription {
     }
 }
 
-impl Answer for TopicDescription {
+impl Printable for TopicDescription {
     fn table(&self) -> String {
-        let count = |value| show_known(value, show_count);
+        let count = |value| format_known(value, format_count);
         let records = |p: &PartitionView| Some((p.high_watermark? - p.log_start_offset?).max(0));
         let total = self.partitions.iter().map(records).sum();
         let bytes = self.partitions.iter().map(|p| p.size_bytes).sum();
-        let summary = facts(&[
+        let summary = key_values(&[
             ("records", count(total)),
-            ("size", show_known(bytes, show_bytes)),
+            ("size", format_known(bytes, format_bytes)),
         ]);
         let setting = |(setting, number): (&Setting, i64)| {
             let source = match self.topic.config.0.get(setting) {
@@ -207,7 +209,7 @@ impl Answer for TopicDescription {
             };
             vec![
                 setting.flags[0].to_owned(),
-                shown(setting, number),
+                format_setting(setting, number),
                 source.to_owned(),
             ]
         };
@@ -224,7 +226,7 @@ impl Answer for TopicDescription {
                 count(p.log_start_offset),
                 count(p.high_watermark),
                 count(records(p)),
-                show_known(p.size_bytes, show_bytes),
+                format_known(p.size_bytes, format_bytes),
                 count(p.segments),
             ]
         };

@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use super::DATA_DIR_DEFAULT;
 use crate::failure::{Exit, Failure, Outcome};
 use crate::session::Session;
-use crate::units::show_duration;
+use crate::units::format_duration;
 
 /// Backoff after a failed accept, for example when file descriptors run out.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(200);
@@ -58,7 +58,7 @@ pub(crate) async fn restart(args: RestartArgs, session: &Session) -> Outcome {
         let log = args.data_dir.join(format!("{name}.log"));
         Failure::new(format!(
             "{name} is not ready after {}",
-            show_duration(session.timeout)
+            format_duration(session.timeout)
         ))
         .exit(Exit::Timeout)
         .why("the restart continues, but needs a majority of the brokers")
@@ -70,9 +70,9 @@ pub(crate) async fn restart(args: RestartArgs, session: &Session) -> Outcome {
     let process = response
         .unwrap_or_else(|_| Err("the cluster has stopped".to_owned()))
         .map_err(|why| Failure::new(format!("cannot restart {name}")).why(why))?;
-    let took = show_duration(started.elapsed());
+    let took = format_duration(started.elapsed());
     session
-        .talk
+        .ui
         .note(format!("{name} restarted in {took}, as process {process}"));
     Ok(())
 }

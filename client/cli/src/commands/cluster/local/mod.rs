@@ -1,7 +1,7 @@
 //! `headwater cluster start`: runs several brokers on this machine, each in its own process.
 
 mod control;
-mod places;
+mod layout;
 mod ports;
 mod processes;
 mod restarts;
@@ -15,23 +15,23 @@ use headwater_client::types::{Broker, BrokerState};
 use headwater_client::{Client, ENDPOINT_ENV};
 
 pub(crate) use self::control::{RestartArgs, restart};
-use self::places::{Places, Way};
-use self::processes::{Ended, Processes};
+use self::layout::{Layout, LocalBroker};
+use self::processes::{Exited, Processes};
 use self::restarts::{Restarts, first_ready};
 use crate::commands::local::{LocalArgs, advertised, program};
 use crate::failure::{Failure, Outcome};
 use crate::output::{columns, line};
 use crate::session::Session;
-use crate::stop::stop_signal;
-use crate::units::{show_duration, show_many};
+use crate::signal::stop_signal;
+use crate::units::{format_duration, pluralize};
 
 const DATA_DIR_DEFAULT: &str = "headwater-cluster";
 
 /// Interval between polls for broker readiness.
-const LOOK_INTERVAL: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// If startup takes longer than this, the user is pointed to the broker logs.
-const PATIENCE: Duration = Duration::from_secs(15);
+const SLOW_START_THRESHOLD: Duration = Duration::from_secs(15);
 
 /// Start a local cluster of several brokers
 #[derive(Debug, clap::Args)]
@@ -64,74 +64,72 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
     let started = Instant::now();
     let stop = stop_signal();
     tokio::pin!(stop);
-    let (places, mut control) = Places::prepare(&args.local, args.brokers)?;
-    let page = Page {
+    let (layout, mut control) = Layout::prepare(&args.local, args.brokers)?;
+    let console = Console {
         session,
-        places: &places,
+        layout: &layout,
     };
-    let count = show_many(places.ways.len(), "broker");
-    let dir = places.dir.display();
-    session
-        .talk
-        .note(format!("starting {count}, data in {dir}"));
-    let config = session.client_config(&places.endpoint());
+    let count = pluralize(layout.brokers.len(), "broker");
+    let dir = layout.dir.display();
+    session.ui.note(format!("starting {count}, data in {dir}"));
+    let config = session.client_config(&layout.endpoint());
     let client = Client::connect_lazy(config.request_timeout(Duration::from_secs(2)));
     let client = client.map_err(|error| Failure::from_client("find the brokers", &error))?;
     let mut processes = Processes::default();
     // New brokers join one at a time, so that their ids match their directory numbers.
-    let (present, mut new): (Vec<_>, VecDeque<_>) = places.in_order();
-    for way in present {
-        processes.start(&places, way)?;
+    let (existing, mut new): (Vec<_>, VecDeque<_>) = layout.start_order();
+    for broker in existing {
+        processes.start(&layout, broker)?;
     }
     let mut restarts = Restarts::default();
     let (mut is_ready, mut is_late) = (false, false);
     loop {
-        let look = async {
-            tokio::time::sleep(LOOK_INTERVAL).await;
+        let poll = async {
+            tokio::time::sleep(POLL_INTERVAL).await;
             client.admin().brokers().await.unwrap_or_default()
         };
         let restarting = restarts.starting(&processes);
         tokio::select! {
             _ = &mut stop => break,
-            ended = processes.next_end() => {
-                restarts.on_exit(&ended, &places, &mut processes).await;
-                if !processes.is_up(&ended.way) {
-                    page.ended(&ended, processes.is_empty())?;
+            exit = processes.next_exit() => {
+                restarts.on_exit(&exit, &layout, &mut processes).await;
+                if !processes.is_up(&exit.broker) {
+                    console.print_exit(&exit, processes.is_empty())?;
                 }
                 if processes.is_empty() {
-                    return Err(nothing_left(&ended));
+                    return Err(all_brokers_exited(&exit));
                 }
             }
             request = control.next() => {
-                let (number, count) = (request.broker, places.ways.len());
-                match places.ways.iter().find(|way| way.number == number) {
+                let (number, count) = (request.broker, layout.brokers.len());
+                match layout.brokers.iter().find(|broker| broker.number == number) {
                     None => request.respond(&Err(format!("the cluster has brokers 1 to {count}"))).await,
-                    Some(way) if new.iter().any(|new| new.number == way.number) => {
+                    Some(broker) if new.iter().any(|new| new.number == broker.number) => {
                         request.respond(&Err("it has not joined the cluster yet".to_owned())).await;
                     }
-                    Some(way) => restarts.begin(request, way, &places, &mut processes).await,
+                    Some(broker) => restarts.begin(request, broker, &layout, &mut processes).await,
                 }
             }
-            way = first_ready(restarting) => {
-                let process = processes.id(&way);
-                page.restarted(&way, process)?;
-                restarts.finish(&way, Ok(process)).await;
+            broker = first_ready(restarting) => {
+                let process = processes.id(&broker);
+                console.print_restarted(&broker, process)?;
+                restarts.finish(&broker, Ok(process)).await;
             }
-            brokers = look, if !is_ready => {
-                let is_live = |way: &&Way| id_of(way, &brokers).is_some();
-                if !processes.running().all(|way| is_live(&way)) {
-                    if started.elapsed() > PATIENCE && !std::mem::replace(&mut is_late, true) {
-                        let logs = places.dir.join("broker-*.log");
+            brokers = poll, if !is_ready => {
+                let is_live = |broker: &&LocalBroker| id_of(broker, &brokers).is_some();
+                if !processes.running().all(|broker| is_live(&broker)) {
+                    if started.elapsed() > SLOW_START_THRESHOLD && !std::mem::replace(&mut is_late, true) {
+                        let logs = layout.dir.join("broker-*.log");
                         let logs = logs.display();
-                        session.talk.note(format!("some brokers are not ready yet; see {logs}"));
+                        session.ui.note(format!("some brokers are not ready yet; see {logs}"));
                     }
                     continue;
                 }
                 match new.pop_front() {
-                    Some(way) => processes.start(&places, way)?,
+                    Some(broker) => processes.start(&layout, broker)?,
                     None => {
                         is_ready = true;
-                        page.ready(started, &processes, &brokers)?;
+                        console.print_ready(started, &processes, &brokers)?;
                     }
                 }
             }
@@ -146,7 +144,7 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
             return Err(Failure::new("interrupted while the brokers were stopping").why("the brokers finish stopping in the background"));
         }
     }
-    let took = show_duration(stopping.elapsed());
+    let took = format_duration(stopping.elapsed());
     line(&format!(
         "\nAll brokers have stopped in {took}. The data stays in {dir}."
     ))
@@ -172,8 +170,8 @@ pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
             _ = stop_signal() => {}
         }
     };
-    let ran = headwater_broker::run(settings, stop).await;
-    ran.map_err(|error| Failure::new(format!("the broker has failed: {error:#}")))
+    let result = headwater_broker::run(settings, stop).await;
+    result.map_err(|error| Failure::new(format!("the broker has failed: {error:#}")))
 }
 
 /// Reads settings from the file and flags only. Environment variables are ignored, because all
@@ -186,34 +184,38 @@ fn settings(args: &headwater_broker::args::Args) -> Result<(RawConfig, Settings)
 }
 
 /// Returns the broker's id if it is registered and not fenced.
-fn id_of(way: &Way, brokers: &[Broker]) -> Option<i32> {
-    let address = advertised(way.listen.client);
+fn id_of(local: &LocalBroker, brokers: &[Broker]) -> Option<i32> {
+    let address = advertised(local.listen.client);
     let mut brokers = brokers.iter();
     let found = brokers.find(|broker| broker.address == address)?;
     (found.state() != BrokerState::Fenced).then_some(found.broker_id)
 }
 
-fn nothing_left(last: &Ended) -> Failure {
+fn all_brokers_exited(last: &Exited) -> Failure {
     Failure::new("no broker is left")
-        .why(&last.why)
+        .why(&last.cause)
         .fix(format!("see {}", last.log.display()))
 }
 
 /// Prints cluster status for the user.
-struct Page<'a> {
+struct Console<'a> {
     session: &'a Session,
-    places: &'a Places,
+    layout: &'a Layout,
 }
 
-impl Page<'_> {
-    fn ended(&self, ended: &Ended, is_last: bool) -> Outcome {
-        let paint = self.session.talk.out;
+impl Console<'_> {
+    fn print_exit(&self, print_exit: &Exited, is_last: bool) -> Outcome {
+        let paint = self.session.ui.out;
         let others = if is_last {
             ""
         } else {
             "; the others keep running"
         };
-        let (name, why, log) = (ended.way.name(), &ended.why, ended.log.display());
+        let (name, why, log) = (
+            print_exit.broker.name(),
+            &print_exit.cause,
+            print_exit.log.display(),
+        );
         line(&format!(
             "{} {name} has ended{others} ({why}; its log is {log})",
             paint.red("✗")
@@ -221,54 +223,54 @@ impl Page<'_> {
         if is_last {
             return Ok(());
         }
-        let command = paint.cyan(self.restart_command(&ended.way));
+        let command = paint.cyan(self.restart_command(&print_exit.broker));
         line(&format!("  start it again with: {command}"))
     }
 
-    fn restarted(&self, way: &Way, process: u32) -> Outcome {
-        let mark = self.session.talk.out.green("✓");
+    fn print_restarted(&self, broker: &LocalBroker, process: u32) -> Outcome {
+        let mark = self.session.ui.out.green("✓");
         line(&format!(
             "{mark} {} restarted, as process {process}",
-            way.name()
+            broker.name()
         ))
     }
 
     /// The path is absolute, because another terminal may be in another directory.
-    fn restart_command(&self, way: &Way) -> String {
-        let dir = &self.places.dir;
+    fn restart_command(&self, broker: &LocalBroker) -> String {
+        let dir = &self.layout.dir;
         let dir = std::path::absolute(dir).unwrap_or_else(|_| dir.clone());
-        let dir = shell_word(&dir.to_string_lossy());
+        let dir = shell_quote(&dir.to_string_lossy());
         format!(
             "{} cluster restart {} --data-dir {dir}",
             program(),
-            way.number
+            broker.number
         )
     }
 
-    fn ready(&self, since: Instant, processes: &Processes, brokers: &[Broker]) -> Outcome {
-        let paint = self.session.talk.out;
-        let count = show_many(processes.running().count(), "broker");
-        let took = paint.dim(show_duration(since.elapsed()));
+    fn print_ready(&self, since: Instant, processes: &Processes, brokers: &[Broker]) -> Outcome {
+        let paint = self.session.ui.out;
+        let count = pluralize(processes.running().count(), "broker");
+        let took = paint.dim(format_duration(since.elapsed()));
         line(&format!(
             "{} {} ready  {took}\n",
             paint.green("✓"),
             paint.bold(count)
         ))?;
-        let row = |way: &Way| {
+        let row = |broker: &LocalBroker| {
             vec![
-                id_of(way, brokers).map_or_else(String::new, |id| id.to_string()),
-                way.listen.client.to_string(),
-                way.listen.kafka.to_string(),
-                way.listen.http.to_string(),
-                processes.id(way).to_string(),
-                self.places.dir.join(way.name()).display().to_string(),
+                id_of(broker, brokers).map_or_else(String::new, |id| id.to_string()),
+                broker.listen.client.to_string(),
+                broker.listen.kafka.to_string(),
+                broker.listen.http.to_string(),
+                processes.id(broker).to_string(),
+                self.layout.dir.join(broker.name()).display().to_string(),
             ]
         };
         let header = ["id", "clients", "kafka", "metrics", "process", "data"];
         line(&columns(&header, &[0, 4], processes.running().map(row)))?;
         let program = program();
         let next = [
-            format!("export {ENDPOINT_ENV}={}", self.places.endpoint()),
+            format!("export {ENDPOINT_ENV}={}", self.layout.endpoint()),
             format!("{program} cluster brokers"),
             format!("{program} topic create orders --partitions 6"),
             format!("{program} topic describe orders"),
@@ -280,17 +282,17 @@ impl Page<'_> {
         for command in next {
             line(&format!("  {}", paint.cyan(command)))?;
         }
-        if let Some(way) = self.places.ways.last() {
+        if let Some(broker) = self.layout.brokers.last() {
             line(
                 "\nKill a process to see the others take over. To restart one broker, killed or not:\n",
             )?;
-            line(&format!("  {}", paint.cyan(self.restart_command(way))))?;
+            line(&format!("  {}", paint.cyan(self.restart_command(broker))))?;
         }
         line("\nServing until Ctrl-C.")
     }
 }
 
-fn shell_word(text: &str) -> String {
+fn shell_quote(text: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "/._-".contains(c);
     if text.chars().all(is_plain) {
         text.to_owned()

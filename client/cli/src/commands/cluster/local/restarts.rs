@@ -7,8 +7,8 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
 use super::control::{Request, Response};
-use super::places::{Places, Way};
-use super::processes::{Ended, Processes};
+use super::layout::{Layout, LocalBroker};
+use super::processes::{Exited, Processes};
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -16,79 +16,82 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// quorum.
 #[derive(Default)]
 pub(super) struct Restarts {
-    pending: Vec<(Way, Request)>,
+    pending: Vec<(LocalBroker, Request)>,
 }
 
 impl Restarts {
     pub(super) async fn begin(
         &mut self,
         request: Request,
-        way: &Way,
-        places: &Places,
+        broker: &LocalBroker,
+        layout: &Layout,
         processes: &mut Processes,
     ) {
-        self.pending.push((way.clone(), request));
-        if !processes.request_stop(way) {
-            self.start(way, places, processes).await;
+        self.pending.push((broker.clone(), request));
+        if !processes.request_stop(broker) {
+            self.start(broker, layout, processes).await;
         }
     }
 
     /// Starts a broker that was stopped for a restart. Any other exit fails its restart.
     pub(super) async fn on_exit(
         &mut self,
-        ended: &Ended,
-        places: &Places,
+        exit: &Exited,
+        layout: &Layout,
         processes: &mut Processes,
     ) {
-        if ended.was_requested {
-            self.start(&ended.way, places, processes).await;
+        if exit.was_requested {
+            self.start(&exit.broker, layout, processes).await;
         } else {
-            let why = format!("{}; its log is {}", ended.why, ended.log.display());
-            self.finish(&ended.way, Err(why)).await;
+            let why = format!("{}; its log is {}", exit.cause, exit.log.display());
+            self.finish(&exit.broker, Err(why)).await;
         }
     }
 
-    async fn start(&mut self, way: &Way, places: &Places, processes: &mut Processes) {
-        if let Err(failure) = processes.start(places, way) {
-            self.finish(way, Err(failure.why.unwrap_or(failure.what)))
+    async fn start(&mut self, broker: &LocalBroker, layout: &Layout, processes: &mut Processes) {
+        if let Err(failure) = processes.start(layout, broker) {
+            self.finish(broker, Err(failure.why.unwrap_or(failure.summary)))
                 .await;
         }
     }
 
-    pub(super) async fn finish(&mut self, way: &Way, response: Response) {
+    pub(super) async fn finish(&mut self, broker: &LocalBroker, response: Response) {
         let finished = self
             .pending
-            .extract_if(.., |(it, _)| it.number == way.number);
+            .extract_if(.., |(it, _)| it.number == broker.number);
         for (_, request) in finished.collect::<Vec<_>>() {
             request.respond(&response).await;
         }
     }
 
     /// Brokers whose new process is running.
-    pub(super) fn starting(&self, processes: &Processes) -> Vec<Way> {
-        let ways = self.pending.iter().map(|(way, _)| way);
-        ways.filter(|way| processes.is_up(way)).cloned().collect()
+    pub(super) fn starting(&self, processes: &Processes) -> Vec<LocalBroker> {
+        let brokers = self.pending.iter().map(|(broker, _)| broker);
+        brokers
+            .filter(|broker| processes.is_up(broker))
+            .cloned()
+            .collect()
     }
 }
 
 /// Polls `/readyz` until one of the brokers is ready. The cluster's broker list is no use here: it
 /// shows a killed broker as live until its session expires.
-pub(super) async fn first_ready(ways: Vec<Way>) -> Way {
-    if ways.is_empty() {
+pub(super) async fn first_ready(brokers: Vec<LocalBroker>) -> LocalBroker {
+    if brokers.is_empty() {
         return std::future::pending().await;
     }
     loop {
-        for way in &ways {
-            if let Ok(Ok(true)) = tokio::time::timeout(PROBE_TIMEOUT, is_ready(way)).await {
-                return way.clone();
+        for broker in &brokers {
+            if let Ok(Ok(true)) = tokio::time::timeout(PROBE_TIMEOUT, is_ready(broker)).await {
+                return broker.clone();
             }
         }
-        tokio::time::sleep(super::LOOK_INTERVAL).await;
+        tokio::time::sleep(super::POLL_INTERVAL).await;
     }
 }
 
-async fn is_ready(way: &Way) -> io::Result<bool> {
-    let mut stream = TcpStream::connect(way.listen.http).await?;
+async fn is_ready(broker: &LocalBroker) -> io::Result<bool> {
+    let mut stream = TcpStream::connect(broker.listen.http).await?;
     let request = b"GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
     stream.write_all(request).await?;
     let mut status = [0; 12];

@@ -19,14 +19,14 @@ use crate::kubernetes::in_one_line;
 pub(super) struct Bundle {
     documents: Vec<(String, Value)>,
     texts: Vec<(String, String)>,
-    unread: Vec<String>,
+    read_errors: Vec<String>,
 }
 
 impl Bundle {
     /// Returns the value of a successful read. Otherwise records why `what` is missing.
     pub(super) fn read<T>(&mut self, what: &str, read: Result<T, impl Into<Failure>>) -> Option<T> {
         let note = |failure| {
-            self.unread
+            self.read_errors
                 .push(format!("{what}: {}", in_one_line(&failure)))
         };
         read.map_err(Into::into).map_err(note).ok()
@@ -44,15 +44,15 @@ impl Bundle {
         }
     }
 
-    pub(super) fn unread_count(&self) -> usize {
-        self.unread.len()
+    pub(super) fn error_count(&self) -> usize {
+        self.read_errors.len()
     }
 
     /// Creates the archive, readable only by its owner. It never replaces a file.
     pub(super) fn write(
         self,
         path: &Path,
-        folder: &str,
+        directory: &str,
         heading: String,
         now: Timestamp,
     ) -> Outcome {
@@ -61,33 +61,33 @@ impl Bundle {
                 .why(error.to_string())
                 .fix("choose another path with --file")
         };
-        let files = self.redacted(heading);
+        let files = self.into_redacted_files(heading);
         let file = File::options()
             .write(true)
             .create_new(true)
             .mode(0o600)
             .open(path)
             .map_err(failed)?;
-        archive(file, folder, &files, now).map_err(|error| {
+        archive(file, directory, &files, now).map_err(|error| {
             // The write error is the one to report.
             let _ = fs::remove_file(path);
             failed(error)
         })
     }
 
-    fn redacted(mut self, mut summary: String) -> Vec<(String, String)> {
-        if !self.unread.is_empty() {
-            summary += &format!("\nCould not be read:\n{}\n", self.unread.join("\n"));
+    fn into_redacted_files(mut self, mut summary: String) -> Vec<(String, String)> {
+        if !self.read_errors.is_empty() {
+            summary += &format!("\nCould not be read:\n{}\n", self.read_errors.join("\n"));
         }
         self.texts.push(("summary.txt".to_owned(), summary));
         let mut redactor = Redactor::new();
         // A message in one part may quote a credential from another, so redact all fields before
         // any text.
         for (_, document) in &mut self.documents {
-            redactor.fields(document);
+            redactor.redact_fields(document);
         }
         let documents = self.documents.into_iter().map(|(path, mut document)| {
-            redactor.strings(&mut document);
+            redactor.redact_strings(&mut document);
             (
                 path,
                 serde_yaml::to_string(&document).expect("JSON can be written as YAML"),
@@ -96,12 +96,17 @@ impl Bundle {
         let texts = self
             .texts
             .into_iter()
-            .map(|(path, text)| (path, redactor.text(&text)));
+            .map(|(path, text)| (path, redactor.redact_text(&text)));
         documents.chain(texts).collect()
     }
 }
 
-fn archive(file: File, folder: &str, files: &[(String, String)], now: Timestamp) -> io::Result<()> {
+fn archive(
+    file: File,
+    directory: &str,
+    files: &[(String, String)],
+    now: Timestamp,
+) -> io::Result<()> {
     let mut archive = tar::Builder::new(GzEncoder::new(file, Compression::default()));
     for (path, text) in files {
         let mut header = tar::Header::new_gnu();
@@ -110,7 +115,7 @@ fn archive(file: File, folder: &str, files: &[(String, String)], now: Timestamp)
         header.set_uid(0);
         header.set_gid(0);
         header.set_mtime(now.as_second().unsigned_abs());
-        archive.append_data(&mut header, format!("{folder}/{path}"), text.as_bytes())?;
+        archive.append_data(&mut header, format!("{directory}/{path}"), text.as_bytes())?;
     }
     archive.into_inner()?.finish()?.sync_all()
 }

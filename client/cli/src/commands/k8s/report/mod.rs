@@ -19,7 +19,7 @@ use crate::failure::Outcome;
 use crate::kubernetes::Kubernetes;
 use crate::output::line;
 use crate::session::Session;
-use crate::units::show_many;
+use crate::units::pluralize;
 
 /// Write a support bundle without secrets
 #[derive(Debug, clap::Args)]
@@ -46,17 +46,17 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
         .await?;
     let (name, now) = (cluster.name_any(), Timestamp::now());
     session
-        .talk
+        .ui
         .note(format!("collecting Cluster {namespace}/{name}"));
 
     let mut bundle = Bundle::default();
     let version = bundle.read("Kubernetes version", kubernetes.version().await);
-    let found = resources::collect(kubernetes, &cluster, &mut bundle).await;
-    let all = [found.brokers.as_slice(), &found.operators].concat();
+    let collected = resources::collect(kubernetes, &cluster, &mut bundle).await;
+    let all = [collected.brokers.as_slice(), &collected.operators].concat();
     pods::collect(kubernetes, session, &all, args.log_lines, &mut bundle).await;
-    let metadata = pods::metadata(kubernetes, session, &found.brokers).await;
+    let metadata = pods::metadata(kubernetes, session, &collected.brokers).await;
     bundle.add_yaml("metadata.yaml", metadata);
-    let status = status::look(kubernetes, session, vec![cluster]).await;
+    let status = status::collect(kubernetes, session, vec![cluster]).await;
     bundle.add_yaml("status.yaml", Ok(json!(status)));
 
     let heading = format!(
@@ -64,20 +64,20 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
         env!("CARGO_PKG_VERSION"),
         version.as_deref().unwrap_or("unknown"),
     );
-    let folder = format!("headwater-report-{name}-{}", now.strftime("%Y%m%dT%H%M%SZ"));
+    let directory = format!("headwater-report-{name}-{}", now.strftime("%Y%m%dT%H%M%SZ"));
     let path = args
         .file
-        .unwrap_or_else(|| format!("{folder}.tar.gz").into());
-    let unread = bundle.unread_count();
-    bundle.write(&path, &folder, heading, now)?;
+        .unwrap_or_else(|| format!("{directory}.tar.gz").into());
+    let unread = bundle.error_count();
+    bundle.write(&path, &directory, heading, now)?;
     if unread > 0 {
-        let parts = show_many(unread, "part");
-        session.talk.note(format!(
+        let parts = pluralize(unread, "part");
+        session.ui.note(format!(
             "{parts} could not be read; see summary.txt in the bundle"
         ));
     }
     session
-        .talk
+        .ui
         .note("credentials are redacted by pattern; read the bundle before you share it");
     line(&path.display().to_string())
 }

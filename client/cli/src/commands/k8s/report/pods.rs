@@ -14,12 +14,12 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::time::timeout;
 
 use super::bundle::Bundle;
-use super::redact::is_our_program;
+use super::redact::is_headwater_program;
 use crate::commands::cluster::BrokerView;
 use crate::commands::cluster::partitions::PartitionView;
 use crate::failure::{Failure, Outcome};
-use crate::kubernetes::ask::{PODS_AT_ONCE, ask_broker};
 use crate::kubernetes::brokers::{HTTP_PORT, is_ready};
+use crate::kubernetes::request::{CONCURRENT_PODS_MAX, call_broker};
 use crate::kubernetes::{Kubernetes, PodConnection};
 use crate::session::Session;
 
@@ -47,7 +47,11 @@ pub(super) async fn collect(
         }
         parts
     });
-    for (path, text) in stream::iter(reads).buffered(PODS_AT_ONCE).concat().await {
+    for (path, text) in stream::iter(reads)
+        .buffered(CONCURRENT_PODS_MAX)
+        .concat()
+        .await
+    {
         bundle.add_text(&path, text);
     }
 }
@@ -57,7 +61,7 @@ fn logs_of(pod: &Pod, lines: u32) -> Vec<(String, LogParams)> {
     let mut logs = Vec::new();
     for container in pod.spec.iter().flat_map(|spec| &spec.containers) {
         let program = container.command.iter().flatten().next();
-        if lines == 0 || !program.is_some_and(|program| is_our_program(program)) {
+        if lines == 0 || !program.is_some_and(|program| is_headwater_program(program)) {
             continue;
         }
         let name = &container.name;
@@ -89,30 +93,30 @@ async fn log(
     params: &LogParams,
 ) -> Outcome<String> {
     let api = kubernetes.api::<Pod>(pod.namespace().as_deref());
-    let doing = "read the log";
+    let action = "read the log";
     let log = kubernetes
-        .ask(doing, api.log_stream(&pod.name_any(), params))
+        .call(action, api.log_stream(&pod.name_any(), params))
         .await?;
-    in_time(session, doing, tail(log)).await
+    read_with_timeout(session, action, tail(log)).await
 }
 
 /// Keeps the newest complete lines that fit. The API's `limitBytes` would keep the oldest.
 async fn tail(log: impl AsyncRead) -> io::Result<String> {
     let (mut log, mut chunk) = (pin!(log), vec![0; 64 << 10]);
-    let (mut kept, mut is_cut) = (VecDeque::<u8>::new(), false);
+    let (mut kept, mut is_truncated) = (VecDeque::<u8>::new(), false);
     while let length @ 1.. = log.read(&mut chunk).await? {
         kept.extend(&chunk[..length]);
-        is_cut |= kept.len() > TEXT_BYTES_MAX;
+        is_truncated |= kept.len() > TEXT_BYTES_MAX;
         kept.drain(..kept.len().saturating_sub(TEXT_BYTES_MAX));
     }
     let text = String::from_utf8_lossy(kept.make_contiguous());
-    if !is_cut {
+    if !is_truncated {
         return Ok(text.into_owned());
     }
     // Drop the partial first line: it could hold a credential without the name that triggers
     // redaction.
-    let (_, whole) = text.split_once('\n').unwrap_or_default();
-    Ok(format!("[earlier lines left out]\n{whole}"))
+    let (_, complete_lines) = text.split_once('\n').unwrap_or_default();
+    Ok(format!("[earlier lines left out]\n{complete_lines}"))
 }
 
 async fn metrics(
@@ -123,32 +127,32 @@ async fn metrics(
 ) -> Outcome<String> {
     let mut connection = PodConnection::open(kubernetes, namespace, pod, HTTP_PORT).await?;
     let scrape = async {
-        let (stream, mut answer) = (&mut connection.stream, String::new());
+        let (stream, mut response) = (&mut connection.stream, String::new());
         // An HTTP/1.0 response has no chunks and ends with the connection.
         stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await?;
         stream
             .take(TEXT_BYTES_MAX as u64)
-            .read_to_string(&mut answer)
+            .read_to_string(&mut response)
             .await?;
-        match answer.split_once("\r\n\r\n") {
+        match response.split_once("\r\n\r\n") {
             Some((head, body)) if head.split(' ').nth(1) == Some("200") => Ok(body.to_owned()),
             _ => Err(io::Error::other(
-                answer.lines().next().unwrap_or("no response"),
+                response.lines().next().unwrap_or("no response"),
             )),
         }
     };
-    in_time(session, "read the metrics", scrape).await
+    read_with_timeout(session, "read the metrics", scrape).await
 }
 
-async fn in_time(
+async fn read_with_timeout(
     session: &Session,
-    doing: &str,
+    action: &str,
     read: impl Future<Output = io::Result<String>>,
 ) -> Outcome<String> {
     let read = timeout(session.timeout, read)
         .await
-        .unwrap_or_else(|late| Err(late.into()));
-    read.map_err(|error| Failure::new(format!("cannot {doing}")).why(error.to_string()))
+        .unwrap_or_else(|elapsed| Err(elapsed.into()));
+    read.map_err(|error| Failure::new(format!("cannot {action}")).why(error.to_string()))
 }
 
 /// Fetches the quorum, brokers and partitions from the first ready broker that responds.
@@ -160,7 +164,7 @@ pub(super) async fn metadata(
     let mut last = Failure::new("no broker is ready");
     for pod in brokers.iter().filter(|pod| is_ready(pod)) {
         let namespace = pod.namespace().unwrap_or_default();
-        match ask_broker(kubernetes, session, &namespace, &pod.name_any(), describe).await {
+        match call_broker(kubernetes, session, &namespace, &pod.name_any(), describe).await {
             Ok(metadata) => return Ok(metadata),
             Err(failure) => last = failure,
         }
@@ -177,7 +181,10 @@ async fn describe(admin: Admin) -> Result<Value, Error> {
         Err(error) => json!({"error": error.to_string()}),
     };
     let topics = admin.metadata(&[]).await?.topics;
-    let partitions: Vec<_> = topics.into_iter().flat_map(PartitionView::of).collect();
+    let partitions: Vec<_> = topics
+        .into_iter()
+        .flat_map(PartitionView::from_topic)
+        .collect();
     let brokers: Vec<_> = admin
         .brokers()
         .await?

@@ -24,7 +24,7 @@ const PUBLIC_ANNOTATIONS: [&str; 3] = [
 const KNOWN_BYTES_MIN: usize = 6;
 
 /// Whether a container's command is one of Headwater's programs.
-pub(super) fn is_our_program(path: &str) -> bool {
+pub(super) fn is_headwater_program(path: &str) -> bool {
     path.starts_with("/usr/bin/headwater")
 }
 
@@ -64,28 +64,30 @@ impl Redactor {
     }
 
     /// Redacts fields by name and location, and remembers the credentials among them.
-    pub(super) fn fields(&mut self, value: &mut Value) {
+    pub(super) fn redact_fields(&mut self, value: &mut Value) {
         match value {
-            Value::Array(items) => items.iter_mut().for_each(|item| self.fields(item)),
-            Value::Object(object) => self.object(object),
+            Value::Array(items) => items.iter_mut().for_each(|item| self.redact_fields(item)),
+            Value::Object(object) => self.redact_object(object),
             _ => {}
         }
     }
 
-    fn object(&mut self, object: &mut Map<String, Value>) {
-        object.remove("managedFields");
-        let name = object
+    fn redact_object(&mut self, redact_object: &mut Map<String, Value>) {
+        redact_object.remove("managedFields");
+        let name = redact_object
             .get("name")
             .and_then(Value::as_str)
             .map(str::to_owned);
-        let program = object
+        let program = redact_object
             .get("command")
             .and_then(|command| command[0].as_str());
-        let is_ours = program.is_some_and(is_our_program);
-        for (key, value) in object {
+        let is_ours = program.is_some_and(is_headwater_program);
+        for (key, value) in redact_object {
             match (key.as_str(), &name) {
                 // An environment variable, or a header of a probe.
-                ("value", Some(name)) => self.setting(name, value, name.starts_with("HEADWATER_")),
+                ("value", Some(name)) => {
+                    self.redact_setting(name, value, name.starts_with("HEADWATER_"))
+                }
                 ("command" | "args", _) if !is_ours => *value = REDACTED.into(),
                 // One string keeps each flag next to its value for the text patterns.
                 ("args", _) => {
@@ -102,7 +104,7 @@ impl Redactor {
                         let is_public = PUBLIC_ANNOTATIONS
                             .iter()
                             .any(|prefix| key.starts_with(prefix));
-                        self.setting(key, value, is_public);
+                        self.redact_setting(key, value, is_public);
                     }
                 }
                 // A file in a ConfigMap.
@@ -111,17 +113,17 @@ impl Redactor {
                         .as_str()
                         .and_then(|text| serde_yaml::from_str(text).ok());
                     *value = parsed.unwrap_or_else(|| REDACTED.into());
-                    self.fields(value);
+                    self.redact_fields(value);
                 }
                 (key, _) if value.is_string() || value.is_number() => {
-                    self.setting(key, value, true)
+                    self.redact_setting(key, value, true)
                 }
-                _ => self.fields(value),
+                _ => self.redact_fields(value),
             }
         }
     }
 
-    fn setting(&mut self, name: &str, value: &mut Value, is_public: bool) {
+    fn redact_setting(&mut self, name: &str, value: &mut Value, is_public: bool) {
         let is_credential =
             self.credential.is_match(name.as_bytes()) && !is_reference(name.as_bytes());
         if is_credential {
@@ -136,39 +138,47 @@ impl Redactor {
         }
     }
 
-    /// Applies [`text`](Redactor::text) to every string.
-    pub(super) fn strings(&self, value: &mut Value) {
+    /// Applies [`redact_text`](Redactor::redact_text) to every string.
+    pub(super) fn redact_strings(&self, value: &mut Value) {
         match value {
-            Value::String(text) => *text = self.text(text),
-            Value::Array(items) => items.iter_mut().for_each(|item| self.strings(item)),
-            Value::Object(object) => object.values_mut().for_each(|field| self.strings(field)),
+            Value::String(text) => *text = self.redact_text(text),
+            Value::Array(items) => items.iter_mut().for_each(|item| self.redact_strings(item)),
+            Value::Object(object) => object
+                .values_mut()
+                .for_each(|field| self.redact_strings(field)),
             _ => {}
         }
     }
 
     /// Redacts remembered credentials and anything that looks like one.
-    pub(super) fn text(&self, text: &str) -> String {
-        let text = self.token.replace_all(text.as_bytes(), REDACTED.as_bytes());
-        let text = self.userinfo.replace_all(&text, |found: &Captures<'_>| {
-            [&found[1], REDACTED.as_bytes(), &found[2]].concat()
-        });
-        let text = redact_after(&self.parameter, &text, |name, rest| {
+    pub(super) fn redact_text(&self, redact_text: &str) -> String {
+        let redact_text = self
+            .token
+            .replace_all(redact_text.as_bytes(), REDACTED.as_bytes());
+        let redact_text = self
+            .userinfo
+            .replace_all(&redact_text, |captures: &Captures<'_>| {
+                [&captures[1], REDACTED.as_bytes(), &captures[2]].concat()
+            });
+        let redact_text = redact_after(&self.parameter, &redact_text, |name, rest| {
             let is_public = PUBLIC_PARAMETERS
                 .iter()
                 .any(|public| public.as_bytes() == name);
             let value = rest.iter().take_while(|byte| !b"&\"\\ \n".contains(byte));
             (!is_public).then(|| value.count())
         });
-        let text = redact_after(&self.assignment, &text, |name, rest| {
+        let redact_text = redact_after(&self.assignment, &redact_text, |name, rest| {
             let value = self.value.find(rest).filter(|_| !is_reference(name));
             value.map(|value| value.len())
         });
-        let text = String::from_utf8_lossy(&text).into_owned();
+        let redact_text = String::from_utf8_lossy(&redact_text).into_owned();
         // In reverse order, a credential comes before those that are a prefix of it.
         self.known
             .iter()
             .rev()
-            .fold(text, |text, known| text.replace(known, REDACTED))
+            .fold(redact_text, |redact_text, known| {
+                redact_text.replace(known, REDACTED)
+            })
     }
 }
 
@@ -179,9 +189,9 @@ fn redact_after(
     length: impl Fn(&[u8], &[u8]) -> Option<usize>,
 ) -> Vec<u8> {
     let mut redacted = Vec::new();
-    while let Some(found) = names.captures(rest) {
-        let (_, [name]) = found.extract();
-        let (before, after) = rest.split_at(found.get_match().end());
+    while let Some(captures) = names.captures(rest) {
+        let (_, [name]) = captures.extract();
+        let (before, after) = rest.split_at(captures.get_match().end());
         redacted.extend(before);
         rest = after;
         if let Some(length) = length(name, after) {
@@ -247,12 +257,12 @@ mod tests {
                 "a\nREDACTED\nc",
             ),
         ] {
-            assert_eq!(redactor.text(text), expected);
+            assert_eq!(redactor.redact_text(text), expected);
         }
     }
 
     #[test]
-    fn text_without_credentials_stays() {
+    fn text_without_credentials_is_unchanged() {
         let redactor = Redactor::new();
         for text in [
             "s3://logs/prod?region=eu&endpoint=https://minio.example.com:9000",
@@ -260,7 +270,7 @@ mod tests {
             "Secret tier-key is missing: créez-le",
             "headwater_errors_total{reason=\"DENIED\"} 1",
         ] {
-            assert_eq!(redactor.text(text), text);
+            assert_eq!(redactor.redact_text(text), text);
         }
     }
 }

@@ -62,24 +62,24 @@ pub(super) async fn collect(
         added: BTreeSet::new(),
     };
     collector.add("cluster", std::slice::from_ref(cluster));
-    let mut topics: Vec<Topic> = collector.list_everywhere(&ListParams::default()).await;
+    let mut topics: Vec<Topic> = collector.list_all_namespaces(&ListParams::default()).await;
     topics.retain(|topic| topic.cluster() == (namespace.as_str(), name.as_str()));
     collector.add("topics", &topics);
 
-    let own = ListParams::default().labels(&format!("{BROKER_LABELS},{INSTANCE_LABEL}={name}"));
-    let brokers = collector.add_kind::<Pod>(&own).await;
-    collector.add_kind::<StatefulSet>(&own).await;
-    collector.add_kind::<PersistentVolumeClaim>(&own).await;
-    collector.add_kind::<ConfigMap>(&own).await;
-    collector.add_kind::<Service>(&own).await;
-    collector.add_kind::<ServiceAccount>(&own).await;
-    collector.add_kind::<NetworkPolicy>(&own).await;
-    collector.add_kind::<PodDisruptionBudget>(&own).await;
+    let owned = ListParams::default().labels(&format!("{BROKER_LABELS},{INSTANCE_LABEL}={name}"));
+    let brokers = collector.add_kind::<Pod>(&owned).await;
+    collector.add_kind::<StatefulSet>(&owned).await;
+    collector.add_kind::<PersistentVolumeClaim>(&owned).await;
+    collector.add_kind::<ConfigMap>(&owned).await;
+    collector.add_kind::<Service>(&owned).await;
+    collector.add_kind::<ServiceAccount>(&owned).await;
+    collector.add_kind::<NetworkPolicy>(&owned).await;
+    collector.add_kind::<PodDisruptionBudget>(&owned).await;
 
     let operator = ListParams::default().labels(OPERATOR_LABELS);
-    let deployments: Vec<Deployment> = collector.list_everywhere(&operator).await;
+    let deployments: Vec<Deployment> = collector.list_all_namespaces(&operator).await;
     collector.add("operator-deployments", &deployments);
-    let operators: Vec<Pod> = collector.list_everywhere(&operator).await;
+    let operators: Vec<Pod> = collector.list_all_namespaces(&operator).await;
     collector.add("operator-pods", &operators);
 
     collector.add_events().await;
@@ -140,7 +140,7 @@ impl Collector<'_> {
     }
 
     /// Lists objects in all namespaces, falling back to the Cluster's namespace on failure.
-    async fn list_everywhere<K: Object>(&mut self, params: &ListParams) -> Vec<K> {
+    async fn list_all_namespaces<K: Object>(&mut self, params: &ListParams) -> Vec<K> {
         match self.list(None, params).await {
             Some(objects) => objects,
             None => self
@@ -159,9 +159,9 @@ impl Collector<'_> {
             .kubernetes
             .list(&K::plural(&()), namespace, params)
             .await;
-        let place = namespace.map_or("all namespaces".to_owned(), |name| {
+        let scope = namespace.map_or("all namespaces".to_owned(), |name| {
             format!("namespace {name}")
         });
-        self.bundle.read(&place, listed)
+        self.bundle.read(&scope, listed)
     }
 }

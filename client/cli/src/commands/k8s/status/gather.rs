@@ -8,11 +8,11 @@ use kube::api::ListParams;
 use crate::failure::Failure;
 use crate::kubernetes::brokers::BROKER_LABELS;
 use crate::kubernetes::lease::{Operator, operators};
-use crate::kubernetes::{Kubernetes, Refusal};
+use crate::kubernetes::{ApiError, Kubernetes};
 
 /// The Kubernetes objects that belong to the selected Clusters.
 #[derive(Debug, Default)]
-pub(super) struct Findings {
+pub(super) struct Snapshot {
     pub(super) clusters: Vec<Cluster>,
     /// Topics of all readable namespaces.
     pub(super) topics: Vec<Topic>,
@@ -25,61 +25,64 @@ pub(super) struct Findings {
     /// `None` if Leases are not readable.
     pub(super) operators: Option<Vec<Operator>>,
     /// One message per failed read, with its cause.
-    pub(super) unread: Vec<String>,
+    pub(super) read_errors: Vec<String>,
 }
 
-impl Findings {
+impl Snapshot {
     /// Returns the objects of a successful read. Otherwise records the error and returns none.
-    fn read<T>(&mut self, what: &str, read: Result<Vec<T>, Refusal>) -> Vec<T> {
-        read.unwrap_or_else(|refusal| {
+    fn read<T>(&mut self, what: &str, read: Result<Vec<T>, ApiError>) -> Vec<T> {
+        read.unwrap_or_else(|error| {
             let Failure {
-                what: failed, why, ..
-            } = refusal.failure;
+                summary: failed,
+                why,
+                ..
+            } = error.failure;
             let why = why.unwrap_or(failed);
-            self.unread.push(format!("{what} could not be read: {why}"));
+            self.read_errors
+                .push(format!("{what} could not be read: {why}"));
             Vec::new()
         })
     }
 }
 
 /// Reads all objects related to the Clusters. Failed reads are recorded in the result.
-pub(super) async fn gather(kubernetes: &Kubernetes, clusters: Vec<Cluster>) -> Findings {
+pub(super) async fn gather(kubernetes: &Kubernetes, clusters: Vec<Cluster>) -> Snapshot {
     let mut namespaces: Vec<_> = clusters
         .iter()
         .filter_map(|cluster| cluster.namespace())
         .collect();
     namespaces.sort();
     namespaces.dedup();
-    let mut findings = Findings {
+    let mut snapshot = Snapshot {
         clusters,
         operators: operators(kubernetes).await.ok(),
-        ..Findings::default()
+        ..Snapshot::default()
     };
     let all = ListParams::default();
     let everywhere = kubernetes.list::<Topic>("Topics", None, &all).await;
     let topics_by_namespace = everywhere.is_err();
-    findings.topics = findings.read("Topics of all namespaces", everywhere);
+    snapshot.topics = snapshot.read("Topics of all namespaces", everywhere);
     for namespace in &namespaces {
-        let place = Some(namespace.as_str());
+        let scope = Some(namespace.as_str());
         let brokers = ListParams::default().labels(BROKER_LABELS);
         let warnings = ListParams::default().fields("type=Warning");
         let (pods, claims, events) = futures::join!(
-            kubernetes.list("pods", place, &brokers),
-            kubernetes.list("volume claims", place, &all),
-            kubernetes.list("events", place, &warnings),
+            kubernetes.list("pods", scope, &brokers),
+            kubernetes.list("volume claims", scope, &all),
+            kubernetes.list("events", scope, &warnings),
         );
         let named = |what: &str| format!("{what} of namespace {namespace}");
-        let pods = findings.read(&named("pods"), pods);
-        findings.pods.extend(pods);
-        let claims = findings.read(&named("volume claims"), claims);
-        findings.claims.extend(claims);
-        let events = findings.read(&named("events"), events);
-        findings.events.extend(events);
+        let pods = snapshot.read(&named("pods"), pods);
+        snapshot.pods.extend(pods);
+        let claims = snapshot.read(&named("volume claims"), claims);
+        snapshot.claims.extend(claims);
+        let events = snapshot.read(&named("events"), events);
+        snapshot.events.extend(events);
         if topics_by_namespace {
-            let topics = kubernetes.list("Topics", place, &all).await;
-            let topics = findings.read(&named("Topics"), topics);
-            findings.topics.extend(topics);
+            let topics = kubernetes.list("Topics", scope, &all).await;
+            let topics = snapshot.read(&named("Topics"), topics);
+            snapshot.topics.extend(topics);
         }
     }
-    findings
+    snapshot
 }

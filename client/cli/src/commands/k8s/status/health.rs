@@ -5,7 +5,7 @@ use futures::{StreamExt as _, stream};
 use headwater_client::types::{Finding, GetHealthResponse, Severity};
 
 use super::view::ClusterView;
-use crate::kubernetes::ask::{PODS_AT_ONCE, ask_broker};
+use crate::kubernetes::request::{CONCURRENT_PODS_MAX, call_broker};
 use crate::kubernetes::{Kubernetes, in_one_line};
 use crate::session::Session;
 
@@ -18,7 +18,7 @@ pub(super) async fn add_health(
     let namespace = &cluster.namespace;
     let ready = cluster.brokers.iter_mut().filter(|broker| broker.ready);
     let requests = ready.map(|broker| async move {
-        let health = ask_broker(kubernetes, session, namespace, &broker.pod, async |admin| {
+        let health = call_broker(kubernetes, session, namespace, &broker.pod, async |admin| {
             admin.broker_health().await
         });
         match health.await {
@@ -29,17 +29,17 @@ pub(super) async fn add_health(
             }
         }
     });
-    let answers: Vec<_> = stream::iter(requests)
-        .buffered(PODS_AT_ONCE)
+    let responses: Vec<_> = stream::iter(requests)
+        .buffered(CONCURRENT_PODS_MAX)
         .collect()
         .await;
-    if answers.is_empty() {
+    if responses.is_empty() {
         cluster.health_unknown = Some("no broker is ready".to_owned());
-    } else if answers.iter().all(Option::is_none) {
+    } else if responses.iter().all(Option::is_none) {
         cluster.health_unknown = Some("no broker answered".to_owned());
     } else {
-        let answers = answers.into_iter().flatten().collect();
-        let mut health = merge(answers, cluster.brokers.len());
+        let responses = responses.into_iter().flatten().collect();
+        let mut health = merge(responses, cluster.brokers.len());
         health
             .findings
             .extend(cluster.placement.iter().map(warning));
@@ -60,19 +60,19 @@ fn warning(finding: &headwater_crds::Finding) -> Finding {
 
 /// Deduplicates findings and sorts them by descending severity. A finding names its pods unless all
 /// `brokers` report it.
-fn merge(answers: Vec<(String, GetHealthResponse)>, brokers: usize) -> GetHealthResponse {
-    let healthy = answers.iter().all(|(_, health)| health.healthy);
-    let mut found: Vec<(Finding, Vec<String>)> = Vec::new();
-    for (pod, health) in answers {
+fn merge(responses: Vec<(String, GetHealthResponse)>, brokers: usize) -> GetHealthResponse {
+    let healthy = responses.iter().all(|(_, health)| health.healthy);
+    let mut merged: Vec<(Finding, Vec<String>)> = Vec::new();
+    for (pod, health) in responses {
         for finding in health.findings {
-            match found.iter_mut().find(|(known, _)| *known == finding) {
+            match merged.iter_mut().find(|(known, _)| *known == finding) {
                 Some((_, pods)) => pods.push(pod.clone()),
-                None => found.push((finding, vec![pod.clone()])),
+                None => merged.push((finding, vec![pod.clone()])),
             }
         }
     }
-    found.sort_by_key(|(finding, _)| std::cmp::Reverse(finding.severity()));
-    let findings = found.into_iter().map(|(mut finding, pods)| {
+    merged.sort_by_key(|(finding, _)| std::cmp::Reverse(finding.severity()));
+    let findings = merged.into_iter().map(|(mut finding, pods)| {
         if pods.len() < brokers {
             finding.message += &format!(" (reported by {})", pods.join(", "));
         }
@@ -90,13 +90,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_full_disk_of_one_broker_comes_first_and_names_its_pod() {
+    fn one_brokers_full_disk_is_listed_first_with_its_pod() {
         let finding = |severity: Severity, message: &str| Finding {
             severity: severity.into(),
             message: message.to_owned(),
             ..Finding::default()
         };
-        let answer = |pod: &str, healthy, findings| {
+        let response = |pod: &str, healthy, findings| {
             let unanswered = Vec::new();
             (
                 pod.to_owned(),
@@ -108,15 +108,15 @@ mod tests {
             )
         };
         let behind = finding(Severity::Warning, "behind");
-        let answers = vec![
-            answer("demo-0", true, vec![behind.clone()]),
-            answer(
+        let responses = vec![
+            response("demo-0", true, vec![behind.clone()]),
+            response(
                 "demo-1",
                 false,
                 vec![finding(Severity::Critical, "full"), behind.clone()],
             ),
         ];
-        let merged = merge(answers, 2);
+        let merged = merge(responses, 2);
         assert!(!merged.healthy);
         assert_eq!(
             merged.findings,

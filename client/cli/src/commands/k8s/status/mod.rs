@@ -61,27 +61,27 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
                 .fix("create one; `kubectl explain clusters.headwater.dev.spec` lists the fields"),
         });
     }
-    let mut status = look(kubernetes, session, clusters).await;
+    let mut status = collect(kubernetes, session, clusters).await;
     if let Format::Table = args.output.output {
-        status.paint = session.talk.out;
+        status.paint = session.ui.out;
     }
     print(args.output.output, &status)?;
-    match status.amiss() {
-        amiss if amiss.is_empty() => Ok(()),
-        amiss => Err(Failure::new("a Cluster or Topic has problems")
-            .why(amiss.join("\n"))
+    match status.problems() {
+        problems if problems.is_empty() => Ok(()),
+        problems => Err(Failure::new("a Cluster or Topic has problems")
+            .why(problems.join("\n"))
             .fix("see the reasons above")),
     }
 }
 
 /// Collects the status of the Clusters from Kubernetes and from their brokers.
-pub(super) async fn look(
+pub(super) async fn collect(
     kubernetes: &Kubernetes,
     session: &Session,
     clusters: Vec<Cluster>,
 ) -> StatusView {
-    let findings = gather(kubernetes, clusters).await;
-    let mut status = StatusView::new(&findings, Timestamp::now());
+    let snapshot = gather(kubernetes, clusters).await;
+    let mut status = StatusView::new(&snapshot, Timestamp::now());
     let clusters = status.clusters.iter_mut();
     join_all(clusters.map(|cluster| add_health(kubernetes, session, cluster))).await;
     status

@@ -41,7 +41,7 @@ pub(super) struct ClaimView {
 }
 
 /// Whether an object is labelled as the cluster's.
-pub(super) fn belongs<K: kube::Resource>(object: &K, cluster: &Cluster) -> bool {
+pub(super) fn belongs_to<K: kube::Resource>(object: &K, cluster: &Cluster) -> bool {
     let labels = object.meta().labels.as_ref();
     let instance = labels.and_then(|labels| labels.get(INSTANCE_LABEL));
     object.meta().namespace == cluster.metadata.namespace
@@ -52,10 +52,10 @@ pub(super) fn belongs<K: kube::Resource>(object: &K, cluster: &Cluster) -> bool 
 pub(super) fn brokers(cluster: &Cluster, pods: &[&Pod]) -> Vec<BrokerView> {
     let known = cluster.status.iter().flat_map(|status| &status.brokers);
     let known: Vec<&BrokerStatus> = known.collect();
-    let of = |name: &str| known.iter().find(|broker| broker.pod == name).copied();
+    let status_of = |name: &str| known.iter().find(|broker| broker.pod == name).copied();
     let mut views: Vec<_> = pods
         .iter()
-        .map(|pod| view(pod, of(&pod.name_any())))
+        .map(|pod| view(pod, status_of(&pod.name_any())))
         .collect();
     for broker in known {
         if !views.iter().any(|view| view.pod == broker.pod) {
@@ -145,14 +145,15 @@ pub(super) fn claims(
 ) -> Vec<ClaimView> {
     let known = cluster.status.iter().flat_map(|status| &status.brokers);
     let known: Vec<&str> = known.filter_map(|broker| broker.claim.as_deref()).collect();
-    let here = claims
+    let in_namespace = claims
         .iter()
         .filter(|claim| claim.metadata.namespace == cluster.metadata.namespace);
-    let mut views: Vec<_> = here
+    let mut views: Vec<_> = in_namespace
         .filter_map(|claim| {
             let name = claim.name_any();
             let user = pods.iter().find(|pod| uses(pod, &name));
-            let ours = belongs(claim, cluster) || known.contains(&name.as_str()) || user.is_some();
+            let ours =
+                belongs_to(claim, cluster) || known.contains(&name.as_str()) || user.is_some();
             ours.then(|| claim_view(claim, user.map(|pod| pod.name_any())))
         })
         .collect();
@@ -177,11 +178,11 @@ fn claim_view(claim: &PersistentVolumeClaim, pod: Option<String>) -> ClaimView {
         .and_then(|spec| spec.resources.as_ref())
         .and_then(|resources| resources.requests.as_ref());
     let capacity = status.and_then(|status| status.capacity.as_ref());
-    let leaving = claim.metadata.deletion_timestamp.is_some();
+    let is_deleting = claim.metadata.deletion_timestamp.is_some();
     let phase = status.and_then(|status| status.phase.clone());
     ClaimView {
         claim: claim.name_any(),
-        state: match leaving {
+        state: match is_deleting {
             true => "terminating".to_owned(),
             false => phase.unwrap_or_else(|| "unknown".to_owned()),
         },

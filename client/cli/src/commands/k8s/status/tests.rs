@@ -5,10 +5,10 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
 use serde_json::{Value, json};
 
-use super::gather::Findings;
+use super::gather::Snapshot;
 use super::view::StatusView;
 use crate::kubernetes::lease::Operator;
-use crate::output::Answer;
+use crate::output::Printable;
 
 const NOW: &str = "2026-01-01T12:00:00Z";
 
@@ -52,9 +52,9 @@ fn topic(name: &str, conditions: Value, in_sync: i32) -> Topic {
     }))
 }
 
-fn healthy() -> Findings {
+fn healthy() -> Snapshot {
     let labels = json!({"app.kubernetes.io/instance": "demo"});
-    Findings {
+    Snapshot {
         clusters: vec![cluster(conditions(true, false, "Ready", "1 broker serves"))],
         topics: vec![topic(
             "orders",
@@ -77,18 +77,18 @@ fn healthy() -> Findings {
             acts: true,
             renewed_ago_seconds: 2,
         }]),
-        ..Findings::default()
+        ..Snapshot::default()
     }
 }
 
-fn view(findings: &Findings) -> StatusView {
-    StatusView::new(findings, NOW.parse().expect("a time"))
+fn view(snapshot: &Snapshot) -> StatusView {
+    StatusView::new(snapshot, NOW.parse().expect("a time"))
 }
 
 #[test]
-fn a_cluster_that_is_well_fits_on_a_screen() {
+fn healthy_cluster_fits_on_one_screen() {
     let status = view(&healthy());
-    assert_eq!(status.amiss(), Vec::<String>::new());
+    assert_eq!(status.problems(), Vec::<String>::new());
     assert_eq!(
         status.table(),
         "\
@@ -120,8 +120,8 @@ fn a_cluster_that_is_well_fits_on_a_screen() {
 
 #[test]
 fn every_broker_has_a_row_even_without_a_pod() {
-    let mut findings = healthy();
-    let cluster = &mut findings.clusters[0];
+    let mut snapshot = healthy();
+    let cluster = &mut snapshot.clusters[0];
     cluster.spec.replicas = 3;
     cluster
         .status
@@ -132,10 +132,10 @@ fn every_broker_has_a_row_even_without_a_pod() {
             parse(json!({"pod": "demo-1", "brokerId": 4})),
             parse(json!({"pod": "demo-2", "brokerId": 3})),
         ]);
-    let mut third = findings.pods[0].clone();
+    let mut third = snapshot.pods[0].clone();
     third.metadata.name = Some("demo-2".into());
-    findings.pods.insert(0, third);
-    let status = view(&findings);
+    snapshot.pods.insert(0, third);
+    let status = view(&snapshot);
     let brokers = status.clusters[0].brokers.iter();
     let rows: Vec<_> = brokers
         .map(|broker| (broker.state.as_str(), broker.broker_id))
@@ -148,28 +148,28 @@ fn every_broker_has_a_row_even_without_a_pod() {
 }
 
 #[test]
-fn trouble_is_said_with_its_reason_and_in_the_exit_code() {
-    let mut findings = healthy();
-    let why = conditions(false, true, "ImagePullFailed", "pull access denied");
-    findings.clusters = vec![cluster(why)];
-    let why = conditions(
+fn problems_are_shown_with_reasons_and_fail_the_command() {
+    let mut snapshot = healthy();
+    let not_ready = conditions(false, true, "ImagePullFailed", "pull access denied");
+    snapshot.clusters = vec![cluster(not_ready)];
+    let not_ready = conditions(
         false,
         false,
         "PartitionsNotInSync",
         "2 partitions lack replicas",
     );
-    findings.topics.push(topic("clicks", why, 4));
-    findings.operators = Some(Vec::new());
+    snapshot.topics.push(topic("clicks", not_ready, 4));
+    snapshot.operators = Some(Vec::new());
     let container = json!({
         "name": "headwater", "image": "i", "imageID": "", "ready": false, "restartCount": 3,
         "state": {"waiting": {"reason": "CrashLoopBackOff", "message": "back-off 5m"}},
         "lastState": {"terminated": {"reason": "OOMKilled", "exitCode": 137}},
     });
-    let pod = &mut findings.pods[0];
+    let pod = &mut snapshot.pods[0];
     pod.status = Some(parse(
         json!({"phase": "Running", "containerStatuses": [container]}),
     ));
-    let status = view(&findings);
+    let status = view(&snapshot);
     let text = status.table();
     for part in [
         "✗ Cluster shop/demo is Stalled (ImagePullFailed)\n  why: pull access denied",
@@ -184,7 +184,7 @@ fn trouble_is_said_with_its_reason_and_in_the_exit_code() {
         assert!(text.contains(part), "{part:?} is not in\n{text}");
     }
     assert_eq!(
-        status.amiss(),
+        status.problems(),
         [
             "Cluster shop/demo is not Ready (ImagePullFailed)",
             "1 Topic of Cluster shop/demo is not Ready"
@@ -193,40 +193,43 @@ fn trouble_is_said_with_its_reason_and_in_the_exit_code() {
 }
 
 #[test]
-fn a_status_that_is_missing_or_old_is_not_taken_for_ready() {
+fn missing_or_outdated_status_is_not_ready() {
     let check = |change: &dyn Fn(&mut Cluster), reason: &str| {
-        let mut findings = healthy();
-        change(&mut findings.clusters[0]);
-        let status = view(&findings);
-        let standing = &status.clusters[0].standing;
-        assert_eq!((standing.ready, standing.reason.as_str()), (false, reason));
+        let mut snapshot = healthy();
+        change(&mut snapshot.clusters[0]);
+        let status = view(&snapshot);
+        let readiness = &status.clusters[0].standing;
+        assert_eq!(
+            (readiness.ready, readiness.reason.as_str()),
+            (false, reason)
+        );
     };
     check(&|cluster| cluster.status = None, "NoStatus");
     check(
         &|cluster| cluster.metadata.generation = Some(2),
         "StatusOutdated",
     );
-    let leaving = |cluster: &mut Cluster| {
+    let deleting = |cluster: &mut Cluster| {
         cluster.metadata.deletion_timestamp = Some(parse(json!(NOW)));
     };
-    check(&leaving, "Ready");
+    check(&deleting, "Ready");
 }
 
 #[test]
-fn of_many_topics_those_that_are_ready_are_counted() {
-    let mut findings = healthy();
+fn ready_topics_are_only_counted_when_there_are_many() {
+    let mut snapshot = healthy();
     let ready = conditions(true, false, "Ready", "");
-    findings.topics = (0..30)
+    snapshot.topics = (0..30)
         .map(|number| topic(&format!("t{number}"), ready.clone(), 6))
         .collect();
-    let text = view(&findings).table();
+    let text = view(&snapshot).table();
     assert!(
         text.contains("30 Topics: all Ready") && !text.contains("shop/t1"),
         "{text}"
     );
     let stalled = conditions(false, true, "Refused", "no");
-    findings.topics.push(topic("bad", stalled, 0));
-    let text = view(&findings).table();
+    snapshot.topics.push(topic("bad", stalled, 0));
+    let text = view(&snapshot).table();
     assert!(text.contains("31 Topics: 1 not Ready"), "{text}");
     assert!(
         text.contains("shop/bad") && !text.contains("shop/t1"),
@@ -235,14 +238,14 @@ fn of_many_topics_those_that_are_ready_are_counted() {
 }
 
 #[test]
-fn only_topics_that_name_the_cluster_are_its_own() {
-    let mut findings = healthy();
-    let mut elsewhere = findings.topics[0].clone();
-    elsewhere.metadata.namespace = Some("bank".into());
-    let mut from_afar = elsewhere.clone();
-    from_afar.spec.cluster_ref.namespace = Some("shop".into());
-    findings.topics.extend([elsewhere, from_afar]);
-    let status = view(&findings);
+fn only_topics_that_reference_the_cluster_are_listed() {
+    let mut snapshot = healthy();
+    let mut other_namespace = snapshot.topics[0].clone();
+    other_namespace.metadata.namespace = Some("bank".into());
+    let mut cross_namespace = other_namespace.clone();
+    cross_namespace.spec.cluster_ref.namespace = Some("shop".into());
+    snapshot.topics.extend([other_namespace, cross_namespace]);
+    let status = view(&snapshot);
     let names: Vec<_> = status.clusters[0]
         .topics
         .iter()
@@ -261,10 +264,10 @@ fn event(kind: &str, name: &str, at: &str, message: &str) -> Event {
 
 #[test]
 fn warnings_of_the_last_hour_are_shown_newest_first() {
-    let mut findings = healthy();
-    let why = conditions(false, false, "BrokerNotReady", "pod demo-0 starts");
-    findings.clusters = vec![cluster(why)];
-    findings.events = vec![
+    let mut snapshot = healthy();
+    let not_ready = conditions(false, false, "BrokerNotReady", "pod demo-0 starts");
+    snapshot.clusters = vec![cluster(not_ready)];
+    snapshot.events = vec![
         event(
             "Pod",
             "demo-0",
@@ -279,7 +282,7 @@ fn warnings_of_the_last_hour_are_shown_newest_first() {
         event("Pod", "demo2-0", "2026-01-01T11:58:00Z", "other"),
         event("Topic", "unknown", "2026-01-01T11:58:00Z", "other"),
     ];
-    let text = view(&findings).table();
+    let text = view(&snapshot).table();
     let part = "\
   Warnings of the last hour
   1m ago, Cluster/demo: BackOff (5 times): newer
@@ -291,19 +294,19 @@ fn warnings_of_the_last_hour_are_shown_newest_first() {
 }
 
 #[test]
-fn what_kubernetes_said_before_the_cluster_became_ready_is_over() {
-    let mut findings = healthy();
+fn pod_warnings_from_before_the_cluster_was_ready_are_hidden() {
+    let mut snapshot = healthy();
     let ready = |at: &str| {
         let text = conditions(true, false, "Ready", "1 broker serves").to_string();
         cluster(serde_json::from_str(&text.replace(NOW, at)).expect("it is JSON"))
     };
-    findings.clusters = vec![ready("2026-01-01T11:30:00Z")];
-    findings.events = vec![
+    snapshot.clusters = vec![ready("2026-01-01T11:30:00Z")];
+    snapshot.events = vec![
         event("Pod", "demo-0", "2026-01-01T11:30:00Z", "while it started"),
         event("Topic", "orders", "2026-01-01T11:20:00Z", "made again"),
         event("Pod", "demo-0", "2026-01-01T11:40:00Z", "later"),
     ];
-    let text = view(&findings).table();
+    let text = view(&snapshot).table();
     assert!(!text.contains("while it started"), "{text}");
     assert!(
         text.contains("made again") && text.contains("later"),
@@ -312,7 +315,7 @@ fn what_kubernetes_said_before_the_cluster_became_ready_is_over() {
 }
 
 #[test]
-fn programs_get_everything_with_the_words_of_the_api() {
+fn json_output_uses_the_api_field_names() {
     let value = serde_json::to_value(view(&healthy())).expect("it is JSON");
     let cluster = &value["clusters"][0];
     assert_eq!(cluster["ready"], true);
@@ -321,7 +324,7 @@ fn programs_get_everything_with_the_words_of_the_api() {
     assert_eq!(cluster["claims"][0]["capacity"], "10Gi");
     let now: Timestamp = NOW.parse().expect("a time");
     assert!(
-        StatusView::new(&Findings::default(), now)
+        StatusView::new(&Snapshot::default(), now)
             .names()
             .is_empty()
     );

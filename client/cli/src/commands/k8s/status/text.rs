@@ -1,12 +1,12 @@
 //! Text output of `headwater k8s status`.
 
 use super::pods::{BrokerView, ClaimView};
-use super::view::{ClusterView, Standing, StatusView, TopicView};
+use super::view::{ClusterView, Readiness, StatusView, TopicView};
 use super::warnings::WarningView;
 use crate::kubernetes::lease::Operator;
-use crate::output::{Answer, columns, facts};
-use crate::talk::Paint;
-use crate::units::{show_age, show_many};
+use crate::output::{Printable, columns, key_values};
+use crate::ui::Paint;
+use crate::units::{format_age, pluralize};
 
 /// Maximum rows in a Cluster's Topic table. With more Topics, the Ready ones are only counted.
 const TOPICS_SHOWN_MAX: usize = 20;
@@ -15,7 +15,7 @@ const WARNINGS_SHOWN_MAX: usize = 10;
 /// Maximum length of a warning's message. `kubectl describe` shows the full text.
 const MESSAGE_CHARS_MAX: usize = 200;
 
-impl Answer for StatusView {
+impl Printable for StatusView {
     fn table(&self) -> String {
         let mut parts = Vec::new();
         for cluster in &self.clusters {
@@ -61,7 +61,7 @@ fn operator_notes(operators: &[Operator], paint: Paint) -> Vec<String> {
 
 impl ClusterView {
     fn text(&self, paint: Paint) -> String {
-        let mut parts = vec![self.head(paint), indent(&self.facts())];
+        let mut parts = vec![self.heading(paint), indent(&self.summary())];
         parts.push(indent(&brokers(&self.brokers)));
         if !self.claims.is_empty() {
             parts.push(indent(&claims(&self.claims)));
@@ -74,12 +74,12 @@ impl ClusterView {
         parts.join("\n\n")
     }
 
-    fn head(&self, paint: Paint) -> String {
+    fn heading(&self, paint: Paint) -> String {
         let name = paint.bold(format!("Cluster {}/{}", self.namespace, self.name));
         let mut text = format!(
             "{} {name} {}",
-            mark(&self.standing, paint),
-            is(&self.standing)
+            status_symbol(&self.standing, paint),
+            state_phrase(&self.standing)
         );
         if self.standing.deleting {
             text.push_str(
@@ -98,11 +98,11 @@ impl ClusterView {
         text
     }
 
-    fn facts(&self) -> String {
+    fn summary(&self) -> String {
         let unknown = || "not known yet".to_owned();
         let ready = self.brokers.iter().filter(|broker| broker.ready).count();
         let known = |text: &Option<String>| text.clone().unwrap_or_else(unknown);
-        facts(&[
+        key_values(&[
             ("version", known(&self.version)),
             ("image", known(&self.image)),
             ("address", known(&self.address)),
@@ -122,18 +122,18 @@ impl ClusterView {
     }
 }
 
-fn mark(standing: &Standing, paint: Paint) -> String {
-    match (standing.ready, standing.state) {
+fn status_symbol(readiness: &Readiness, paint: Paint) -> String {
+    match (readiness.ready, readiness.state) {
         (true, _) => paint.green("✓"),
         (false, "Stalled") => paint.red("✗"),
         (false, _) => paint.yellow("!"),
     }
 }
 
-fn is(standing: &Standing) -> String {
-    match standing.state == standing.reason {
-        true => format!("is {}", standing.state),
-        false => format!("is {} ({})", standing.state, standing.reason),
+fn state_phrase(readiness: &Readiness) -> String {
+    match readiness.state == readiness.reason {
+        true => format!("is {}", readiness.state),
+        false => format!("is {} ({})", readiness.state, readiness.reason),
     }
 }
 
@@ -181,11 +181,11 @@ fn claims(claims: &[ClaimView]) -> String {
 
 fn topics(topics: &[TopicView], paint: Paint) -> String {
     let ready = topics.iter().filter(|topic| topic.standing.ready).count();
-    let total = show_many(topics.len(), "Topic");
+    let total = pluralize(topics.len(), "Topic");
     let mut text = match (topics.len(), topics.len() - ready) {
         (0, _) => return "this Cluster has no Topics".to_owned(),
         (_, 0) => format!("{total}: all Ready"),
-        (_, troubled) => format!("{total}: {}", paint.red(format!("{troubled} not Ready"))),
+        (_, not_ready) => format!("{total}: {}", paint.red(format!("{not_ready} not Ready"))),
     };
     let all = topics.len() <= TOPICS_SHOWN_MAX;
     let shown = topics.iter().filter(|topic| all || !topic.standing.ready);
@@ -195,7 +195,7 @@ fn topics(topics: &[TopicView], paint: Paint) -> String {
     }
     let count = |count: Option<i32>| count.map(|count| count.to_string()).unwrap_or_default();
     let row = |topic: &&TopicView| {
-        let Standing { state, reason, .. } = &topic.standing;
+        let Readiness { state, reason, .. } = &topic.standing;
         vec![
             topic.topic.clone(),
             count(topic.partitions),
@@ -212,13 +212,13 @@ fn topics(topics: &[TopicView], paint: Paint) -> String {
     text.push('\n');
     text.push_str(&columns(&header, &[1, 2], shown.iter().map(row)));
     for topic in shown.iter().filter(|topic| !topic.standing.ready) {
-        let leaving = if topic.standing.deleting {
+        let deleting = if topic.standing.deleting {
             "being deleted; "
         } else {
             ""
         };
         let message = one_line(&topic.standing.message);
-        text.push_str(&format!("\n{}: {leaving}{message}", topic.topic));
+        text.push_str(&format!("\n{}: {deleting}{message}", topic.topic));
     }
     let hidden = (topics.len() - ready).saturating_sub(shown.len());
     if !all && hidden > 0 {
@@ -243,7 +243,7 @@ fn warnings(warnings: &[WarningView], paint: Paint) -> String {
         }
         text.push_str(&format!(
             "\n{} ago, {}: {}{times}: {message}",
-            show_age(warning.age),
+            format_age(warning.age),
             warning.object,
             warning.reason,
         ));
@@ -252,7 +252,7 @@ fn warnings(warnings: &[WarningView], paint: Paint) -> String {
         0 => text,
         more => format!(
             "{text}\nand {}; -o json lists all",
-            show_many(more, "older one")
+            pluralize(more, "older one")
         ),
     }
 }

@@ -7,13 +7,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta};
 use kube::ResourceExt as _;
 use serde::Serialize;
 
-use super::gather::Findings;
-use super::pods::{BrokerView, ClaimView, belongs, brokers, claims};
+use super::gather::Snapshot;
+use super::pods::{BrokerView, ClaimView, belongs_to, brokers, claims};
 use super::warnings::{WarningView, warnings};
 use crate::commands::cluster::HealthView;
 use crate::kubernetes::lease::Operator;
-use crate::talk::Paint;
-use crate::units::show_many;
+use crate::ui::Paint;
+use crate::units::pluralize;
 
 /// The complete output of the command.
 #[derive(Debug, Serialize)]
@@ -32,7 +32,7 @@ pub(super) struct ClusterView {
     pub(super) namespace: String,
     pub(super) name: String,
     #[serde(flatten)]
-    pub(super) standing: Standing,
+    pub(super) standing: Readiness,
     pub(super) paused: bool,
     pub(super) version: Option<String>,
     pub(super) image: Option<String>,
@@ -63,14 +63,14 @@ pub(super) struct TopicView {
     /// The topic's full name in the cluster.
     pub(super) topic: String,
     #[serde(flatten)]
-    pub(super) standing: Standing,
+    pub(super) standing: Readiness,
     pub(super) partitions: Option<i32>,
     pub(super) in_sync_partitions: Option<i32>,
 }
 
 /// A resource's readiness, derived from its status conditions.
 #[derive(Debug, PartialEq, Eq, Serialize)]
-pub(super) struct Standing {
+pub(super) struct Readiness {
     /// True if the status is Ready for the latest generation of the spec.
     pub(super) ready: bool,
     /// `Ready`, `Reconciling`, `Stalled`, or `Unknown` if the status is missing or outdated.
@@ -80,11 +80,11 @@ pub(super) struct Standing {
     pub(super) deleting: bool,
 }
 
-impl Standing {
-    fn new(metadata: &ObjectMeta, conditions: &[Condition]) -> Standing {
+impl Readiness {
+    fn new(metadata: &ObjectMeta, conditions: &[Condition]) -> Readiness {
         let deleting = metadata.deletion_timestamp.is_some();
         let Some(ready) = condition(conditions, READY) else {
-            return Standing {
+            return Readiness {
                 ready: false,
                 state: "Unknown",
                 reason: "NoStatus".to_owned(),
@@ -93,7 +93,7 @@ impl Standing {
             };
         };
         if ready.observed_generation != metadata.generation {
-            return Standing {
+            return Readiness {
                 ready: false,
                 state: "Unknown",
                 reason: "StatusOutdated".to_owned(),
@@ -111,7 +111,7 @@ impl Standing {
             () if is(STALLED) => STALLED,
             () => RECONCILING,
         };
-        Standing {
+        Readiness {
             ready: state == READY && !deleting,
             state,
             reason: ready.reason.clone(),
@@ -123,35 +123,35 @@ impl Standing {
 
 impl StatusView {
     /// Builds the view from Kubernetes objects only. Broker health is added later.
-    pub(super) fn new(findings: &Findings, now: Timestamp) -> StatusView {
-        let clusters = findings.clusters.iter();
+    pub(super) fn new(snapshot: &Snapshot, now: Timestamp) -> StatusView {
+        let clusters = snapshot.clusters.iter();
         let mut clusters: Vec<_> = clusters
-            .map(|cluster| ClusterView::new(cluster, findings, now))
+            .map(|cluster| ClusterView::new(cluster, snapshot, now))
             .collect();
         clusters.sort_by(|a, b| (&a.namespace, &a.name).cmp(&(&b.namespace, &b.name)));
         StatusView {
             clusters,
-            operators: findings.operators.clone(),
-            unread: findings.unread.clone(),
+            operators: snapshot.operators.clone(),
+            unread: snapshot.read_errors.clone(),
             paint: Paint::PLAIN,
         }
     }
 
     /// Returns one line per problem. Empty if everything is healthy.
-    pub(super) fn amiss(&self) -> Vec<String> {
-        let mut amiss = Vec::new();
+    pub(super) fn problems(&self) -> Vec<String> {
+        let mut problems = Vec::new();
         for cluster in &self.clusters {
             let name = format!("Cluster {}/{}", cluster.namespace, cluster.name);
             if !cluster.standing.ready {
-                amiss.push(format!("{name} is not Ready ({})", cluster.standing.reason));
+                problems.push(format!("{name} is not Ready ({})", cluster.standing.reason));
             }
             let topics = cluster.topics.iter().filter(|topic| !topic.standing.ready);
             match topics.count() {
                 0 => {}
                 count => {
-                    let topics = show_many(count, "Topic");
+                    let topics = pluralize(count, "Topic");
                     let are = if count == 1 { "is" } else { "are" };
-                    amiss.push(format!("{topics} of {name} {are} not Ready"));
+                    problems.push(format!("{topics} of {name} {are} not Ready"));
                 }
             }
             if cluster
@@ -159,20 +159,20 @@ impl StatusView {
                 .as_ref()
                 .is_some_and(|health| !health.healthy)
             {
-                amiss.push(format!("a broker of {name} reports a critical finding"));
+                problems.push(format!("a broker of {name} reports a critical finding"));
             }
         }
-        amiss
+        problems
     }
 }
 
 impl ClusterView {
-    fn new(cluster: &Cluster, findings: &Findings, now: Timestamp) -> ClusterView {
+    fn new(cluster: &Cluster, snapshot: &Snapshot, now: Timestamp) -> ClusterView {
         let (namespace, name) = (cluster.namespace().unwrap_or_default(), cluster.name_any());
-        let pods = findings.pods.iter().filter(|pod| belongs(*pod, cluster));
+        let pods = snapshot.pods.iter().filter(|pod| belongs_to(*pod, cluster));
         let pods: Vec<&Pod> = pods.collect();
-        let claims = claims(cluster, &pods, &findings.claims);
-        let topics = topics(&namespace, &name, &findings.topics);
+        let claims = claims(cluster, &pods, &snapshot.claims);
+        let topics = topics(&namespace, &name, &snapshot.topics);
         let topics_here = topics.iter().filter(|topic| topic.namespace == namespace);
         let warnings = warnings(
             cluster,
@@ -183,7 +183,7 @@ impl ClusterView {
                 .iter()
                 .map(|claim| claim.claim.as_str())
                 .collect::<Vec<_>>(),
-            &findings.events,
+            &snapshot.events,
             now,
         );
         let status = cluster.status.clone().unwrap_or_default();
@@ -193,7 +193,7 @@ impl ClusterView {
             .as_ref()
             .and_then(|image| image.reference.clone());
         ClusterView {
-            standing: Standing::new(&cluster.metadata, &status.conditions),
+            standing: Readiness::new(&cluster.metadata, &status.conditions),
             paused: spec.paused,
             version: status.version.or_else(|| spec.version.clone()),
             image: status.image.or(reference),
@@ -229,7 +229,7 @@ fn topics(namespace: &str, name: &str, topics: &[Topic]) -> Vec<TopicView> {
             namespace: topic.namespace().unwrap_or_default(),
             name: topic.name_any(),
             topic: topic.full_name(),
-            standing: Standing::new(&topic.metadata, &status.conditions),
+            standing: Readiness::new(&topic.metadata, &status.conditions),
             partitions: status.partitions,
             in_sync_partitions: status.in_sync_partitions,
         }

@@ -38,25 +38,25 @@ pub(super) fn warnings(
 ) -> Vec<WarningView> {
     let name = cluster.name_any();
     let ready_since = ready_since(cluster);
-    let about = |event: &&Event| {
+    let is_relevant = |event: &&Event| {
         let object = &event.involved_object;
-        let other = object.name.as_deref().unwrap_or_default();
+        let object_name = object.name.as_deref().unwrap_or_default();
         let kind = object.kind.as_deref().unwrap_or_default();
         let ours = match kind {
-            "Topic" => topics.contains(&other),
-            "PersistentVolumeClaim" => claims.contains(&other),
-            "Pod" => other
+            "Topic" => topics.contains(&object_name),
+            "PersistentVolumeClaim" => claims.contains(&object_name),
+            "Pod" => object_name
                 .strip_prefix(&name)
                 .and_then(|rest| rest.strip_prefix('-'))
                 .is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit())),
             _ => {
-                let after = other.strip_prefix(&name);
+                let after = object_name.strip_prefix(&name);
                 after.is_some_and(|rest| rest.is_empty() || rest == "-brokers")
             }
         };
-        let is_over = !matches!(kind, "Cluster" | "Topic")
+        let is_resolved = !matches!(kind, "Cluster" | "Topic")
             && ready_since.is_some_and(|ready| last_seen(event) <= ready);
-        ours && !is_over && event.metadata.namespace == cluster.metadata.namespace
+        ours && !is_resolved && event.metadata.namespace == cluster.metadata.namespace
     };
     let warning = |event: &Event| {
         let last_seen = last_seen(event);
@@ -76,10 +76,10 @@ pub(super) fn warnings(
     let warnings = events
         .iter()
         .filter(|event| event.type_.as_deref() == Some("Warning"));
-    let mut warnings: Vec<_> = warnings.filter(about).map(warning).collect();
+    let mut warnings: Vec<_> = warnings.filter(is_relevant).map(warning).collect();
     warnings.retain(|warning| warning.age <= AGE_MAX);
     warnings.sort_by_key(|warning| std::cmp::Reverse(warning.last_seen));
-    once(warnings)
+    deduplicate(warnings)
 }
 
 /// Returns the time the Cluster became Ready, or `None` if it is not Ready.
@@ -89,19 +89,19 @@ fn ready_since(cluster: &Cluster) -> Option<Timestamp> {
 }
 
 /// Merges warnings with the same object, reason and message.
-fn once(warnings: Vec<WarningView>) -> Vec<WarningView> {
-    let mut told: Vec<WarningView> = Vec::new();
+fn deduplicate(warnings: Vec<WarningView>) -> Vec<WarningView> {
+    let mut merged: Vec<WarningView> = Vec::new();
     for warning in warnings {
         let is_same = |other: &&mut WarningView| {
             (&other.object, &other.reason, &other.message)
                 == (&warning.object, &warning.reason, &warning.message)
         };
-        match told.iter_mut().find(is_same) {
+        match merged.iter_mut().find(is_same) {
             Some(other) => other.count = other.count.saturating_add(warning.count),
-            None => told.push(warning),
+            None => merged.push(warning),
         }
     }
-    told
+    merged
 }
 
 /// Old and new event APIs store this time in different fields.

@@ -11,7 +11,7 @@ use serde_json::value::RawValue;
 
 use super::json::{bytes_of, from_base64};
 use super::parsed::ParsedRecord;
-use crate::moment::parse_instant;
+use crate::timestamp::parse_instant;
 
 /// Accepted field names, matched case-insensitively.
 const FIELDS: &[&str] = &[
@@ -32,11 +32,11 @@ const FIELDS: &[&str] = &[
 ];
 
 /// A record parsed from a JSON envelope.
-pub(crate) struct Described(pub(crate) ParsedRecord);
+pub(crate) struct Envelope(pub(crate) ParsedRecord);
 
-impl<'de> Deserialize<'de> for Described {
-    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Described, D::Error> {
-        from.deserialize_map(RecordVisitor).map(Described)
+impl<'de> Deserialize<'de> for Envelope {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Envelope, D::Error> {
+        from.deserialize_map(RecordVisitor).map(Envelope)
     }
 }
 
@@ -50,8 +50,8 @@ impl<'de> Visitor<'de> for RecordVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<ParsedRecord, A::Error> {
-        let (mut timestamp_ms, mut key, mut value) = (Once(None), Once(None), Once(None));
-        let (mut headers, mut was_consumed) = (Once(None), false);
+        let (mut timestamp_ms, mut key, mut value) = (SetOnce(None), SetOnce(None), SetOnce(None));
+        let (mut headers, mut was_consumed) = (SetOnce(None), false);
         while let Some(name) = map.next_key::<Cow<'de, str>>()? {
             let known = FIELDS
                 .iter()
@@ -63,8 +63,8 @@ impl<'de> Visitor<'de> for RecordVisitor {
                 }
                 "key" => key.set(known, bytes(map.next_value()?)?)?,
                 "value" | "payload" => value.set(known, bytes(map.next_value()?)?)?,
-                "key_base64" => key.set(known, decoded(map.next_value()?)?)?,
-                "value_base64" => value.set(known, decoded(map.next_value()?)?)?,
+                "key_base64" => key.set(known, decode_base64(map.next_value()?)?)?,
+                "value_base64" => value.set(known, decode_base64(map.next_value()?)?)?,
                 "headers" => headers.set(known, map.next_value::<Headers>()?.0)?,
                 _ => {
                     was_consumed |= known == "offset";
@@ -92,9 +92,9 @@ impl<'de> Visitor<'de> for RecordVisitor {
 }
 
 /// A value that only one of several alternative fields may set, with that field's name.
-struct Once<T>(Option<(&'static str, T)>);
+struct SetOnce<T>(Option<(&'static str, T)>);
 
-impl<T> Once<T> {
+impl<T> SetOnce<T> {
     fn set<E: Error>(&mut self, field: &'static str, value: T) -> Result<(), E> {
         match self.0.replace((field, value)) {
             None => Ok(()),
@@ -110,7 +110,7 @@ fn bytes<E: Error>(raw: &RawValue) -> Result<Option<Bytes>, E> {
     bytes_of(raw).map_err(E::custom)
 }
 
-fn decoded<E: Error>(text: Cow<'_, str>) -> Result<Option<Bytes>, E> {
+fn decode_base64<E: Error>(text: Cow<'_, str>) -> Result<Option<Bytes>, E> {
     let bytes = from_base64(&text).map_err(E::custom)?;
     Ok(Some(bytes.into()))
 }
@@ -128,13 +128,13 @@ fn timestamp<E: Error>(raw: &RawValue) -> Result<Option<i64>, E> {
         }
         false => raw.get().parse().ok(),
     };
-    let unread = || {
+    let invalid = || {
         E::custom(format!(
             "{} is not a timestamp; write 2013-01-01T12:00:00-05:00, or milliseconds since 1970",
             raw.get()
         ))
     };
-    time_ms.map(Some).ok_or_else(unread)
+    time_ms.map(Some).ok_or_else(invalid)
 }
 
 /// Headers in one of the forms `[{"name":"a","value":"1"}]` (rpk uses `key` for `name`),
@@ -216,13 +216,13 @@ impl<'de> Visitor<'de> for HeaderVisitor {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Header, A::Error> {
-        let (mut name, mut value) = (Once(None), Once(None));
+        let (mut name, mut value) = (SetOnce(None), SetOnce(None));
         while let Some(field) = map.next_key::<Cow<'de, str>>()? {
             match field.to_ascii_lowercase().as_str() {
                 "name" => name.set("name", map.next_value::<String>()?)?,
                 "key" => name.set("key", map.next_value::<String>()?)?,
                 "value" => value.set("value", bytes(map.next_value()?)?)?,
-                "value_base64" => value.set("value_base64", decoded(map.next_value()?)?)?,
+                "value_base64" => value.set("value_base64", decode_base64(map.next_value()?)?)?,
                 _ => {
                     let known = &["name", "key", "value", "value_base64"];
                     return Err(A::Error::unknown_field(&field, known));
@@ -240,7 +240,7 @@ mod tests {
     use super::*;
 
     fn read(json: &str) -> Result<ParsedRecord, String> {
-        let read = serde_json::from_str(json).map(|Described(record)| record);
+        let read = serde_json::from_str(json).map(|Envelope(record)| record);
         read.map_err(|error| error.to_string())
     }
 
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn a_json_object_stays_as_it_stands_in_the_line() {
+    fn json_object_value_is_kept_verbatim() {
         let record = read(r#"{"timestamp_ms":7,"key":"k","value":{"b": 1.0,  "a":[ ]}}"#).unwrap();
         assert_eq!(record.timestamp_ms, Some(7));
         assert_eq!(record.key.as_deref(), Some(&b"k"[..]));
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn strings_give_their_text_null_gives_null_and_bytes_come_as_base64() {
+    fn string_null_and_base64_fields_become_bytes() {
         let record = read(r#"{"key":null,"value":"a\u00e9\"\n"}"#).unwrap();
         assert_eq!((record.key, record.timestamp_ms), (None, None));
         assert_eq!(record.value.as_deref(), Some("aé\"\n".as_bytes()));
@@ -312,8 +312,8 @@ mod tests {
             r#"{"a":"1","b":null}"#,
             r#"{"a":["1"],"b":[null]}"#,
         ];
-        for form in forms {
-            assert_eq!(headers(form), two, "{form}");
+        for layout in forms {
+            assert_eq!(headers(layout), two, "{layout}");
         }
         let again = headers(r#"{"a":["1","2"]}"#);
         assert_eq!(again, headers(r#"["a","1","a","2"]"#));
@@ -335,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_are_named() {
+    fn errors_name_the_problem() {
         let cases = [
             (r#"{"key":"k"}"#, "no field `value`"),
             (r#"{"vlaue":1}"#, "unknown field `vlaue`"),
@@ -366,9 +366,9 @@ mod tests {
             (r#"{"value":1,"headers":[["a","b"]]}"#, "a header as"),
             ("[1]", "an object that describes a record"),
         ];
-        for (json, fault) in cases {
+        for (json, expected) in cases {
             let error = read(json).unwrap_err();
-            assert!(error.contains(fault), "{json}: {error}");
+            assert!(error.contains(expected), "{json}: {error}");
         }
     }
 }

@@ -12,7 +12,7 @@ use jiff::Timestamp;
 /// record that may be rejected is therefore sent alone, with a flush before and after it, so that
 /// only that record can be missing.
 #[derive(Clone, Debug)]
-pub(crate) struct Caution {
+pub(crate) struct Precheck {
     /// Maximum time a timestamp may be ahead of the broker's clock.
     ahead_ms_max: i64,
     /// Larger records are accepted only if they compress well.
@@ -21,10 +21,10 @@ pub(crate) struct Caution {
     clock: Option<(i64, Instant)>,
 }
 
-impl Caution {
-    pub(crate) fn new(config: &TopicConfig) -> Caution {
+impl Precheck {
+    pub(crate) fn new(config: &TopicConfig) -> Precheck {
         let bytes_max = config.message_bytes_max.map(usize::try_from);
-        Caution {
+        Precheck {
             ahead_ms_max: config.timestamp_ahead_ms_max.unwrap_or(i64::MAX),
             // Half the limit leaves ample margin for the batch overhead.
             bytes_max: bytes_max.and_then(Result::ok).unwrap_or(usize::MAX) / 2,
@@ -34,14 +34,14 @@ impl Caution {
 
     /// Whether the broker may reject the record. Always true until an acknowledgement reveals the
     /// broker's clock.
-    pub(super) fn may_be_refused(&self, record: &ProducerRecord) -> bool {
+    pub(super) fn may_be_rejected(&self, record: &ProducerRecord) -> bool {
         let bytes = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
         let headers = record.headers.iter();
         let headers = headers.map(|header| header.name.len() + bytes(&header.value));
         if bytes(&record.key) + bytes(&record.value) + headers.sum::<usize>() > self.bytes_max {
             return true;
         }
-        let Some((clock_ms, heard)) = self.clock else {
+        let Some((clock_ms, observed_at)) = self.clock else {
             return true;
         };
         let time_ms = record.timestamp_ms;
@@ -49,11 +49,11 @@ impl Caution {
         let ahead_ms = time_ms.saturating_sub(clock_ms);
         ahead_ms > self.ahead_ms_max
             && i128::from(ahead_ms)
-                > i128::from(self.ahead_ms_max) + heard.elapsed().as_millis() as i128
+                > i128::from(self.ahead_ms_max) + observed_at.elapsed().as_millis() as i128
     }
 
     /// Updates the estimate of the broker's clock from an acknowledgement.
-    pub(super) fn heard(&mut self, stored: &RecordMetadata) {
+    pub(super) fn on_ack(&mut self, stored: &RecordMetadata) {
         self.clock = Some((stored.append_time_ms, Instant::now()));
     }
 }
@@ -63,18 +63,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_may_be_refused_is_sent_alone() {
+    fn only_records_that_may_be_rejected_are_sent_alone() {
         let config = TopicConfig {
             timestamp_ahead_ms_max: Some(3_600_000),
             message_bytes_max: Some(1000),
             ..TopicConfig::default()
         };
-        let mut caution = Caution::new(&config);
+        let mut precheck = Precheck::new(&config);
         let record =
             |time_ms, bytes| ProducerRecord::new("t", vec![b'x'; bytes]).timestamp_ms(time_ms);
-        assert!(caution.may_be_refused(&record(0, 1)), "nothing is known");
+        assert!(precheck.may_be_rejected(&record(0, 1)), "nothing is known");
         let now_ms = Timestamp::now().as_millisecond();
-        caution.heard(&RecordMetadata {
+        precheck.on_ack(&RecordMetadata {
             topic: "t".into(),
             partition: 0,
             offset: Some(0),
@@ -90,8 +90,12 @@ mod tests {
         ];
         for (time_ms, bytes, alone) in cases {
             let record = record(time_ms, bytes);
-            assert_eq!(caution.may_be_refused(&record), alone, "{time_ms} {bytes}");
+            assert_eq!(
+                precheck.may_be_rejected(&record),
+                alone,
+                "{time_ms} {bytes}"
+            );
         }
-        assert!(!caution.may_be_refused(&ProducerRecord::new("t", "now")));
+        assert!(!precheck.may_be_rejected(&ProducerRecord::new("t", "now")));
     }
 }

@@ -19,17 +19,17 @@ use crate::failure::{Failure, Outcome};
 const BROKERS_DEFAULT: u16 = 3;
 
 /// Name of the file with the shared secret that brokers authenticate each other with.
-const SECRET: &str = "secret";
+const SECRET_FILE: &str = "secret";
 
 /// The directory and brokers of a local cluster.
-pub(super) struct Places {
+pub(super) struct Layout {
     pub(super) dir: PathBuf,
-    pub(super) ways: Vec<Way>,
+    pub(super) brokers: Vec<LocalBroker>,
 }
 
 /// One broker. Its configuration file, data directory and log are siblings, named after it.
 #[derive(Clone, Debug)]
-pub(super) struct Way {
+pub(super) struct LocalBroker {
     /// Starts at 1.
     pub(super) number: u16,
     pub(super) listen: Listen,
@@ -37,11 +37,11 @@ pub(super) struct Way {
 
 /// The part of a broker's configuration file that is read back. Users may have added other keys.
 #[derive(Deserialize)]
-struct Written {
+struct StoredConfig {
     listen: Listen,
 }
 
-impl Way {
+impl LocalBroker {
     /// Name of the broker's data directory, and stem of its file names.
     pub(super) fn name(&self) -> String {
         format!("broker-{}", self.number)
@@ -56,9 +56,9 @@ impl Way {
     }
 }
 
-impl Places {
+impl Layout {
     /// Loads the existing brokers from the directory and creates any missing configuration.
-    pub(super) fn prepare(args: &LocalArgs, brokers: Option<u16>) -> Outcome<(Places, Control)> {
+    pub(super) fn prepare(args: &LocalArgs, requested: Option<u16>) -> Outcome<(Layout, Control)> {
         let dir = &args.data_dir;
         let failed = |error: io::Error| {
             Failure::new(format!("cannot use the data directory {}", dir.display()))
@@ -67,11 +67,11 @@ impl Places {
         };
         fs::create_dir_all(dir).map_err(failed)?;
         let control = Control::bind(dir)?;
-        let mut ways = Vec::new();
-        while let Some(way) = read(dir, ways.len() as u16 + 1)? {
-            ways.push(way);
+        let mut brokers = Vec::new();
+        while let Some(broker) = read(dir, brokers.len() as u16 + 1)? {
+            brokers.push(broker);
         }
-        if ways.is_empty() && dir.join("identity").exists() {
+        if brokers.is_empty() && dir.join("identity").exists() {
             let dir = dir.display();
             return Err(
                 Failure::usage(format!("{dir} has the data of a single broker")).fix(format!(
@@ -80,46 +80,49 @@ impl Places {
             );
         }
         make_secret(dir).map_err(failed)?;
-        let present = ways.len() as u16;
-        let wanted = brokers.unwrap_or(if present > 0 {
-            present
+        let existing = brokers.len() as u16;
+        let wanted = requested.unwrap_or(if existing > 0 {
+            existing
         } else {
             BROKERS_DEFAULT
         });
-        if wanted < present {
+        if wanted < existing {
             let dir = dir.display();
             return Err(Failure::usage(format!(
-                "{dir} has {present} brokers, which hold its data"
+                "{dir} has {existing} brokers, which hold its data"
             ))
             .fix("leave --brokers out, or choose another --data-dir"));
         }
-        let stored: Vec<_> = ways.iter().map(|way| way.listen).collect();
+        let stored: Vec<_> = brokers.iter().map(|broker| broker.listen).collect();
         let assigned = (1..).zip(ports::assign(args, &stored, wanted)?);
-        let ways: Vec<_> = assigned
-            .map(|(number, listen)| Way { number, listen })
+        let brokers: Vec<_> = assigned
+            .map(|(number, listen)| LocalBroker { number, listen })
             .collect();
-        for way in &ways[stored.len()..] {
-            write(dir, way).map_err(failed)?;
+        for broker in &brokers[stored.len()..] {
+            write(dir, broker).map_err(failed)?;
         }
         let dir = dir.to_owned();
-        Ok((Places { dir, ways }, control))
+        Ok((Layout { dir, brokers }, control))
     }
 
     /// Returns the brokers to start immediately and those that join one at a time. An existing
     /// cluster needs a majority to recover; a new one starts with a single broker.
-    pub(super) fn in_order(&self) -> (Vec<&Way>, VecDeque<&Way>) {
-        let is_known = |way: &&Way| self.dir.join(way.name()).exists();
-        let (mut present, new): (Vec<_>, Vec<_>) = self.ways.iter().partition(is_known);
+    pub(super) fn start_order(&self) -> (Vec<&LocalBroker>, VecDeque<&LocalBroker>) {
+        let is_known = |broker: &&LocalBroker| self.dir.join(broker.name()).exists();
+        let (mut existing, new): (Vec<_>, Vec<_>) = self.brokers.iter().partition(is_known);
         let mut new = VecDeque::from(new);
-        if present.is_empty() {
-            present.extend(new.pop_front());
+        if existing.is_empty() {
+            existing.extend(new.pop_front());
         }
-        (present, new)
+        (existing, new)
     }
 
     /// Returns the comma-separated internal addresses of all other brokers.
-    pub(super) fn others(&self, way: &Way) -> String {
-        let others = self.ways.iter().filter(|other| other.number != way.number);
+    pub(super) fn peer_addresses(&self, broker: &LocalBroker) -> String {
+        let others = self
+            .brokers
+            .iter()
+            .filter(|other| other.number != broker.number);
         let addresses: Vec<_> = others
             .map(|other| other.listen.internal.to_string())
             .collect();
@@ -128,22 +131,22 @@ impl Places {
 
     /// Whether no broker has been started yet.
     pub(super) fn is_new(&self) -> bool {
-        let mut ways = self.ways.iter();
-        !ways.any(|way| self.dir.join(way.name()).exists())
+        let mut brokers = self.brokers.iter();
+        !brokers.any(|broker| self.dir.join(broker.name()).exists())
     }
 
     /// Returns the client addresses in the format of `--endpoint`.
     pub(super) fn endpoint(&self) -> String {
         let addresses: Vec<_> = self
-            .ways
+            .brokers
             .iter()
-            .map(|way| advertised(way.listen.client))
+            .map(|broker| advertised(broker.listen.client))
             .collect();
         addresses.join(",")
     }
 }
 
-fn read(dir: &Path, number: u16) -> Outcome<Option<Way>> {
+fn read(dir: &Path, number: u16) -> Outcome<Option<LocalBroker>> {
     let name = format!("broker-{number}.yaml");
     let path = dir.join(name);
     let malformed = |why: String| {
@@ -155,20 +158,20 @@ fn read(dir: &Path, number: u16) -> Outcome<Option<Way>> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         text => text.map_err(|error| malformed(error.to_string()))?,
     };
-    let written: Written = yaml::parse(&text, |text| serde_yaml::from_str(text))
+    let stored: StoredConfig = yaml::parse(&text, |text| serde_yaml::from_str(text))
         .map_err(|error| malformed(error.to_string()))?;
-    let listen = written.listen;
-    Ok(Some(Way { number, listen }))
+    let listen = stored.listen;
+    Ok(Some(LocalBroker { number, listen }))
 }
 
 /// Writes a broker's configuration file. Its paths are relative, so that the directory can be
 /// moved.
-fn write(dir: &Path, way: &Way) -> io::Result<()> {
+fn write(dir: &Path, broker: &LocalBroker) -> io::Result<()> {
     let config = json!({
-        "data_dir": way.name(),
-        "node_name": way.name(),
-        "listen": way.listen,
-        "internal": { "secret_file": SECRET },
+        "data_dir": broker.name(),
+        "node_name": broker.name(),
+        "listen": broker.listen,
+        "internal": { "secret_file": SECRET_FILE },
         // All brokers stop together, so none needs to wait for its peers.
         "shutdown_grace": "2s",
         // Same as the quickstart: convenient for trying Kafka clients, usually with a single
@@ -177,25 +180,25 @@ fn write(dir: &Path, way: &Way) -> io::Result<()> {
         "groups": { "first_rebalance_delay": "0s" },
     });
     let text = serde_yaml::to_string(&config).map_err(io::Error::other)?;
-    write_whole(
+    write_atomically(
         dir,
-        &way.config(),
+        &broker.config(),
         &format!("# Read at each `headwater cluster start` and `cluster restart`.\n{text}"),
     )
 }
 
 fn make_secret(dir: &Path) -> io::Result<()> {
-    if dir.join(SECRET).exists() {
+    if dir.join(SECRET_FILE).exists() {
         return Ok(());
     }
     let mut random = [0; 32];
     File::open("/dev/urandom")?.read_exact(&mut random)?;
     let digits: String = random.iter().map(|byte| format!("{byte:02x}")).collect();
-    write_whole(dir, SECRET, &digits)
+    write_atomically(dir, SECRET_FILE, &digits)
 }
 
 /// Writes a file atomically, readable only by its owner.
-fn write_whole(dir: &Path, name: &str, text: &str) -> io::Result<()> {
+fn write_atomically(dir: &Path, name: &str, text: &str) -> io::Result<()> {
     let new = dir.join(format!("{name}.new"));
     let mut options = OpenOptions::new();
     let mut file = options

@@ -20,7 +20,7 @@ pub(crate) enum ColorChoice {
 }
 
 impl ColorChoice {
-    fn on(self, terminal: bool) -> bool {
+    fn is_enabled(self, terminal: bool) -> bool {
         match self {
             ColorChoice::Always => true,
             ColorChoice::Never => false,
@@ -34,12 +34,12 @@ impl ColorChoice {
 /// Applies ANSI colours for one stream, or nothing if colour is off.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Paint {
-    on: bool,
+    enabled: bool,
 }
 
 impl Paint {
     /// Never applies colours.
-    pub(crate) const PLAIN: Paint = Paint { on: false };
+    pub(crate) const PLAIN: Paint = Paint { enabled: false };
 
     /// For headings and emphasis.
     pub(crate) fn bold(self, text: impl Display) -> String {
@@ -72,7 +72,7 @@ impl Paint {
     }
 
     fn wrap(self, code: &str, text: impl Display) -> String {
-        if self.on {
+        if self.enabled {
             format!("\x1b[{code}m{text}\x1b[0m")
         } else {
             text.to_string()
@@ -82,7 +82,7 @@ impl Paint {
 
 /// Prints notes, errors, prompts and progress bars to stderr.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Talk {
+pub(crate) struct Ui {
     /// Colours of stderr.
     pub(crate) err: Paint,
     /// Colours of stdout.
@@ -91,15 +91,15 @@ pub(crate) struct Talk {
     terminal: bool,
 }
 
-impl Talk {
-    pub(crate) fn new(color: ColorChoice, quiet: bool) -> Talk {
+impl Ui {
+    pub(crate) fn new(color: ColorChoice, quiet: bool) -> Ui {
         let terminal = std::io::stderr().is_terminal();
-        Talk {
+        Ui {
             err: Paint {
-                on: color.on(terminal),
+                enabled: color.is_enabled(terminal),
             },
             out: Paint {
-                on: color.on(std::io::stdout().is_terminal()),
+                enabled: color.is_enabled(std::io::stdout().is_terminal()),
             },
             quiet,
             terminal,
@@ -109,7 +109,7 @@ impl Talk {
     /// Prints an informational line, unless `--quiet` is set.
     pub(crate) fn note(&self, text: impl Display) {
         if !self.quiet {
-            self.say(text);
+            self.print(text);
         }
     }
 
@@ -120,7 +120,7 @@ impl Talk {
             .replacen("error:", &self.err.red("error:"), 1)
             .replacen("\n  why:", &format!("\n  {}", self.err.yellow("why:")), 1)
             .replacen("\n  fix:", &format!("\n  {}", self.err.green("fix:")), 1);
-        self.say(painted);
+        self.print(painted);
     }
 
     /// Returns a progress bar, hidden unless stderr is a terminal. It counts bytes if `bytes_total`
@@ -146,7 +146,7 @@ impl Talk {
     }
 
     /// Prompts for confirmation of a risky action. Without a terminal, `--yes` is required.
-    pub(crate) fn confirm(&self, question: &str, yes: bool) -> Result<(), Failure> {
+    pub(crate) fn confirm(&self, prompt: &str, yes: bool) -> Result<(), Failure> {
         if yes {
             return Ok(());
         }
@@ -154,24 +154,24 @@ impl Talk {
             return Err(Failure::usage(
                 "this command needs confirmation, and there is no terminal",
             )
-            .why(question)
+            .why(prompt)
             .fix("add --yes to the same command"));
         }
         let mut stderr = std::io::stderr();
         // Ignore write errors: the read below decides the outcome.
-        let _ = write!(stderr, "{} {question} [y/N] ", self.err.yellow("?"));
+        let _ = write!(stderr, "{} {prompt} [y/N] ", self.err.yellow("?"));
         let _ = stderr.flush();
-        let mut answer = String::new();
+        let mut reply = String::new();
         std::io::stdin()
-            .read_line(&mut answer)
+            .read_line(&mut reply)
             .map_err(|error| Failure::new("cannot read the answer").why(error.to_string()))?;
-        if matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes") {
+        if matches!(reply.trim().to_ascii_lowercase().as_str(), "y" | "yes") {
             return Ok(());
         }
         Err(Failure::new("nothing was done").why("the answer was not yes"))
     }
 
-    fn say(&self, text: impl Display) {
+    fn print(&self, text: impl Display) {
         // If stderr is closed, there is nowhere to report the error.
         let _ = writeln!(std::io::stderr(), "{text}");
     }

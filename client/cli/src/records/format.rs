@@ -4,18 +4,18 @@ use std::io::BufRead;
 
 use serde_json::value::RawValue;
 
-use super::described::Described;
-use super::doubt::note_described;
-use super::input::{Fault, Input, Place};
+use super::detect::warn_if_envelope;
+use super::envelope::Envelope;
+use super::input::{Input, InputError, TextPosition};
 use super::json::bytes_of;
 use super::parsed::ParsedRecord;
-use super::text::Lines;
+use super::text::LineFormat;
 
 /// An input format with its options.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Form {
+pub(crate) enum InputLayout {
     /// One record per line.
-    Text(Lines),
+    Text(LineFormat),
     /// JSON envelopes, alone or in arrays, one per record.
     Ndjson,
     /// JSON values, alone or in arrays. Each becomes a record's value.
@@ -24,16 +24,16 @@ pub(crate) enum Form {
     Raw,
 }
 
-impl Form {
+impl InputLayout {
     /// Reads all records. `is_inferred` is set if the user did not specify the format.
-    pub(super) fn read(&self, input: &mut Input<'_>, is_guess: bool) -> Result<(), Fault> {
+    pub(super) fn read(&self, input: &mut Input<'_>, is_inferred: bool) -> Result<(), InputError> {
         match self {
-            Form::Text(lines) => lines.read(input, is_guess),
-            Form::Ndjson => read_json(input, described, false, DESCRIBED_FIX),
-            Form::Json => read_json(input, value, is_guess, VALUE_FIX),
-            Form::Raw => {
+            InputLayout::Text(lines) => lines.read(input, is_inferred),
+            InputLayout::Ndjson => read_json(input, parse_envelope, false, ENVELOPE_FIX),
+            InputLayout::Json => read_json(input, parse_value, is_inferred, VALUE_FIX),
+            InputLayout::Raw => {
                 let mut all = Vec::new();
-                input.rest(&mut all)?;
+                input.read_rest(&mut all)?;
                 input.push(ParsedRecord {
                     line: 1,
                     value: Some(all.into()),
@@ -45,7 +45,7 @@ impl Form {
     }
 }
 
-const DESCRIBED_FIX: &str = "a record looks like {\"timestamp_ms\":1357035300000,\"key\":\"k\",\"value\":{…}}; \
+const ENVELOPE_FIX: &str = "a record looks like {\"timestamp_ms\":1357035300000,\"key\":\"k\",\"value\":{…}}; \
      --format json sends any JSON as values, --format text lines as they are";
 
 const VALUE_FIX: &str =
@@ -53,11 +53,11 @@ const VALUE_FIX: &str =
 
 type Parse = fn(&[u8]) -> serde_json::Result<ParsedRecord>;
 
-fn described(json: &[u8]) -> serde_json::Result<ParsedRecord> {
-    serde_json::from_slice(json).map(|Described(record)| record)
+fn parse_envelope(json: &[u8]) -> serde_json::Result<ParsedRecord> {
+    serde_json::from_slice(json).map(|Envelope(record)| record)
 }
 
-fn value(json: &[u8]) -> serde_json::Result<ParsedRecord> {
+fn parse_value(json: &[u8]) -> serde_json::Result<ParsedRecord> {
     let value = bytes_of(serde_json::from_slice::<&RawValue>(json)?)?;
     Ok(ParsedRecord {
         value,
@@ -70,17 +70,17 @@ fn value(json: &[u8]) -> serde_json::Result<ParsedRecord> {
 fn read_json(
     input: &mut Input<'_>,
     parse: Parse,
-    mut is_doubtful: bool,
+    mut check_envelope: bool,
     fix: &str,
-) -> Result<(), Fault> {
+) -> Result<(), InputError> {
     let mut json = Vec::new();
     let mut read_one = |input: &mut Input<'_>| {
         input.peek()?;
-        let start = input.place();
-        input.json(&mut json)?;
-        let record = parse(&json).map_err(|error| fault(start, &error, fix))?;
-        if std::mem::take(&mut is_doubtful) {
-            note_described(&json, input);
+        let start = input.position();
+        input.next_json(&mut json)?;
+        let record = parse(&json).map_err(|error| parse_error(start, &error, fix))?;
+        if std::mem::take(&mut check_envelope) {
+            warn_if_envelope(&json, input);
         }
         input.push(ParsedRecord {
             line: start.line,
@@ -89,7 +89,7 @@ fn read_json(
         Ok(())
     };
     while let Some(first) = input.peek()? {
-        let start = input.place();
+        let start = input.position();
         if first != b'[' {
             read_one(input)?;
             continue;
@@ -98,7 +98,7 @@ fn read_json(
         let mut next = input.peek()?;
         while next != Some(b']') {
             read_one(input)?;
-            if !input.is_wanted() {
+            if !input.wants_more() {
                 return Ok(());
             }
             next = input.peek()?;
@@ -111,8 +111,8 @@ fn read_json(
                 Some(_) => "there is no comma between two values of an array".to_owned(),
                 None => format!("the array that begins in line {} has no end", start.line),
             };
-            return Err(Fault {
-                line: input.place().line,
+            return Err(InputError {
+                line: input.position().line,
                 why,
                 fix: Some(fix.to_owned()),
             });
@@ -123,22 +123,22 @@ fn read_json(
 }
 
 /// Converts a parse error, whose line and column are relative to the start of the value.
-fn fault(start: Place, error: &serde_json::Error, fix: &str) -> Fault {
+fn parse_error(start: TextPosition, error: &serde_json::Error, fix: &str) -> InputError {
     let text = error.to_string();
     let (line, column) = (error.line().max(1) as u64, error.column() as u64);
-    let place = format!(" at line {} column {column}", error.line());
-    let what = text.strip_suffix(&place).unwrap_or(&text);
+    let suffix = format!(" at line {} column {column}", error.line());
+    let message = text.strip_suffix(&suffix).unwrap_or(&text);
     let why = match line {
         1 => format!(
-            "{what} at column {}",
+            "{message} at column {}",
             start.column + column.saturating_sub(1)
         ),
         _ => format!(
-            "{what} at column {column}, in a value that begins in line {}",
+            "{message} at column {column}, in a value that begins in line {}",
             start.line
         ),
     };
-    Fault {
+    InputError {
         line: start.line + line - 1,
         why,
         fix: Some(fix.to_owned()),
@@ -148,15 +148,15 @@ fn fault(start: Place, error: &serde_json::Error, fix: &str) -> Fault {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::records::source::Reading;
-    use crate::records::source::tests::{Got, read_all};
+    use crate::records::source::ReadOptions;
+    use crate::records::source::tests::{ReadResult, read_all};
 
-    fn read(form: Form, input: &str) -> Got {
-        read_all(Reading::all(form), input.as_bytes())
+    fn read(layout: InputLayout, input: &str) -> ReadResult {
+        read_all(ReadOptions::all(layout), input.as_bytes())
     }
 
     #[test]
-    fn json_gives_the_same_records_however_it_is_laid_out() {
+    fn json_records_do_not_depend_on_layout() {
         let layouts = [
             "{\"value\":{\"a\":\"x y\"}}\n{\"value\":[1.0,2]}\n",
             "{\"value\":{\"a\":\"x y\"}}\r\n\r\n   \n{\"value\":[1.0,2]}",
@@ -167,11 +167,11 @@ mod tests {
             "{\"value\":{\"a\":\"x y\"}}\n\u{feff}{\"value\":[1.0,2]}\n",
         ];
         for layout in layouts {
-            let got = read(Form::Ndjson, layout);
+            let got = read(InputLayout::Ndjson, layout);
             assert_eq!(got.values(), ["{\"a\":\"x y\"}", "[1.0,2]"], "{layout}");
             assert!(got.failure.is_none(), "{layout}: {got:?}");
         }
-        assert!(read(Form::Ndjson, " \n[]\n[ ]").records.is_empty());
+        assert!(read(InputLayout::Ndjson, " \n[]\n[ ]").records.is_empty());
     }
 
     #[test]
@@ -191,31 +191,31 @@ mod tests {
             ("\"a]b\" [\"}\"]", &["a]b", "}"]),
         ];
         for (input, values) in cases {
-            assert_eq!(read(Form::Json, input).values(), values, "{input}");
+            assert_eq!(read(InputLayout::Json, input).values(), values, "{input}");
         }
     }
 
     #[test]
-    fn values_that_describe_records_are_told_of_unless_they_are_meant() {
+    fn envelopes_read_as_values_cause_a_note_unless_the_format_is_explicit() {
         let exported = "{\n  \"topic\": \"t\",\n  \"offset\": 1,\n  \"value\": 2\n}";
-        let guess = Reading {
-            is_guess: true,
-            ..Reading::all(Form::Json)
+        let guess = ReadOptions {
+            is_inferred: true,
+            ..ReadOptions::all(InputLayout::Json)
         };
         let got = read_all(guess, exported.as_bytes());
         assert!(got.notes[0].contains("--format ndjson"), "{got:?}");
-        assert!(read(Form::Json, exported).notes.is_empty());
+        assert!(read(InputLayout::Json, exported).notes.is_empty());
     }
 
     #[test]
     fn the_whole_input_is_one_raw_record() {
         let file = "\u{feff}{\r\n}\r\n\0";
-        assert_eq!(read(Form::Raw, file).values(), [file]);
-        assert_eq!(read(Form::Raw, "").values(), [""]);
+        assert_eq!(read(InputLayout::Raw, file).values(), [file]);
+        assert_eq!(read(InputLayout::Raw, "").values(), [""]);
     }
 
     #[test]
-    fn a_fault_is_named_with_its_line_behind_the_good_records() {
+    fn error_names_its_line_and_follows_the_valid_records() {
         let cases = [
             (
                 "{\"value\":1}\nbroken\n{\"value\":2}\n",
@@ -273,8 +273,8 @@ mod tests {
             ),
         ];
         for (input, good, line, why) in cases {
-            let got = read(Form::Ndjson, input);
-            let failed = got.failed();
+            let got = read(InputLayout::Ndjson, input);
+            let failed = got.failure_message();
             assert_eq!(got.records.len(), good, "{input}: {failed}");
             assert!(
                 failed.contains(line) && failed.contains(why),
@@ -284,27 +284,27 @@ mod tests {
     }
 
     #[test]
-    fn a_code_page_is_refused_in_json_until_it_is_named() {
+    fn code_page_is_rejected_in_json_unless_specified() {
         let file = b"{\"value\":1}\n{\"value\":\"Z\xfcrich\"}\n";
-        let got = read_all(Reading::all(Form::Ndjson), file);
+        let got = read_all(ReadOptions::all(InputLayout::Ndjson), file);
         assert_eq!(got.values(), ["1"]);
-        let failed = got.failed();
+        let failed = got.failure_message();
         assert!(
             failed.contains("line 2") && failed.contains("not UTF-8: byte 0xfc"),
             "{failed}"
         );
         assert!(failed.contains("--encoding"), "{failed}");
-        let named = Reading {
+        let named = ReadOptions {
             charset: super::super::encoding::Charset::Named(encoding_rs::WINDOWS_1252),
-            ..Reading::all(Form::Ndjson)
+            ..ReadOptions::all(InputLayout::Ndjson)
         };
         assert_eq!(read_all(named, file).values(), ["1", "Zürich"]);
     }
 
     #[test]
-    fn a_timestamp_that_counts_seconds_is_told_of_once() {
+    fn timestamp_in_seconds_is_noted_once() {
         let line = "{\"timestamp_ms\":1797754255,\"value\":1}\n";
-        let notes = read(Form::Ndjson, &line.repeat(3)).notes;
+        let notes = read(InputLayout::Ndjson, &line.repeat(3)).notes;
         assert_eq!(notes.len(), 1, "{notes:?}");
         assert!(notes[0].starts_with("line 1: the timestamp 1797754255 is 1970-01-21"));
     }

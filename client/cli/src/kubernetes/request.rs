@@ -10,10 +10,10 @@ use crate::failure::{Failure, Outcome};
 use crate::session::Session;
 
 /// Maximum pods that one command queries concurrently. Each needs a connection to the API server.
-pub(crate) const PODS_AT_ONCE: usize = 8;
+pub(crate) const CONCURRENT_PODS_MAX: usize = 8;
 
 /// Runs `request` against the broker in `pod`, without failing over to another pod.
-pub(crate) async fn ask_broker<T>(
+pub(crate) async fn call_broker<T>(
     kubernetes: &Kubernetes,
     session: &Session,
     namespace: &str,
@@ -24,14 +24,14 @@ pub(crate) async fn ask_broker<T>(
     connection.wait_for_broker().await?;
     let listener = free_port().await?;
     let config = session.client_config(&listener.local_addr()?.to_string());
-    let carry = async move {
+    let relay = async move {
         let (local, _) = listener.accept().await.map_err(|error| error.to_string())?;
-        connection.carry(local).await
+        connection.relay(local).await
     };
-    let answer = async { request(Client::connect(config).await?.admin()).await };
-    let doing = format!("ask the broker in pod {pod}");
+    let response = async { request(Client::connect(config).await?.admin()).await };
+    let action = format!("ask the broker in pod {pod}");
     tokio::select! {
-        answer = answer => answer.map_err(|error| Failure::from_client(&doing, &error)),
-        Err(why) = carry => Err(Failure::new(format!("cannot {doing}")).why(why)),
+        response = response => response.map_err(|error| Failure::from_client(&action, &error)),
+        Err(why) = relay => Err(Failure::new(format!("cannot {action}")).why(why)),
     }
 }

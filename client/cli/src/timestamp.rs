@@ -13,7 +13,7 @@ use crate::units::parse_duration;
 /// - `12:00`, meaning today
 /// - `now`, and `-1h` or `+1h` relative to `now`
 /// - seconds or milliseconds since the epoch, distinguished by length
-pub(crate) fn parse_moment(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, String> {
+pub(crate) fn parse_timestamp(text: &str, now: Timestamp, zone: &TimeZone) -> Result<i64, String> {
     let text = text.trim();
     if text == "now" {
         return Ok(now.as_millisecond());
@@ -170,7 +170,7 @@ fn resolve(pieces: &Pieces<'_>, zone: &TimeZone) -> Result<Timestamp, String> {
 }
 
 /// Formats a timestamp as `2013-01-01T17:00:00.000Z`.
-pub(crate) fn show_utc(timestamp_ms: i64) -> String {
+pub(crate) fn format_utc(timestamp_ms: i64) -> String {
     match Timestamp::from_millisecond(timestamp_ms) {
         Ok(timestamp) => format!("{timestamp:.3}"),
         Err(_) => timestamp_ms.to_string(),
@@ -178,7 +178,7 @@ pub(crate) fn show_utc(timestamp_ms: i64) -> String {
 }
 
 /// Formats a timestamp as `2013-01-01 12:00:00.000`, in `zone`.
-pub(crate) fn show_in(timestamp_ms: i64, zone: &TimeZone) -> String {
+pub(crate) fn format_in_zone(timestamp_ms: i64, zone: &TimeZone) -> String {
     match Timestamp::from_millisecond(timestamp_ms) {
         Ok(timestamp) => timestamp
             .to_zoned(zone.clone())
@@ -200,12 +200,12 @@ mod tests {
 
     fn parse(text: &str) -> Result<i64, String> {
         let now = "2013-01-01T18:30:00Z".parse().unwrap();
-        parse_moment(text, now, &new_york())
+        parse_timestamp(text, now, &new_york())
     }
 
     #[test]
-    fn one_moment_can_be_written_in_many_ways() {
-        let ways = [
+    fn all_formats_parse_to_the_same_instant() {
+        let spellings = [
             "2013-01-01T12:00-05:00",
             "2013-01-01T12:00:00-05:00",
             "2013-01-01T17:00Z",
@@ -220,7 +220,7 @@ mod tests {
             "1357059600",
             "-1h30m",
         ];
-        for text in ways {
+        for text in spellings {
             assert_eq!(parse(text), Ok(NOON_IN_NEW_YORK_MS), "{text}");
         }
     }
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_is_a_time_that_somebody_means_or_refused() {
+    fn numbers_of_implausible_length_are_rejected() {
         assert_eq!(parse("20130101"), parse("2013-01-01"));
         assert_eq!(parse("0"), Ok(0));
         for text in [
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_time_is_refused_with_examples() {
+    fn invalid_time_is_rejected_with_examples() {
         for text in [
             "",
             "noon",
@@ -322,11 +322,11 @@ mod tests {
 
     #[test]
     fn times_are_shown_with_milliseconds() {
-        assert_eq!(show_utc(NOON_IN_NEW_YORK_MS), "2013-01-01T17:00:00.000Z");
+        assert_eq!(format_utc(NOON_IN_NEW_YORK_MS), "2013-01-01T17:00:00.000Z");
         assert_eq!(
-            show_in(NOON_IN_NEW_YORK_MS + 7, &new_york()),
+            format_in_zone(NOON_IN_NEW_YORK_MS + 7, &new_york()),
             "2013-01-01 12:00:00.007"
         );
-        assert_eq!(show_utc(i64::MAX), i64::MAX.to_string());
+        assert_eq!(format_utc(i64::MAX), i64::MAX.to_string());
     }
 }

@@ -10,24 +10,24 @@ use serde::{Deserialize, Serialize};
 #[serde(try_from = "StoredContext", into = "StoredContext")]
 pub(crate) struct Context {
     pub(crate) name: String,
-    pub(crate) place: Place,
+    pub(crate) place: Location,
     /// Namespace of unqualified topic names. `None` means the cluster's default.
     pub(crate) namespace: Option<String>,
 }
 
 /// The location of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum Location {
     /// `host:port`.
     Endpoint(String),
     /// A Cluster resource.
-    Kubernetes(InKubernetes),
+    Kubernetes(KubernetesCluster),
 }
 
 /// A Cluster resource and the kubeconfig context that reaches it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct InKubernetes {
+pub(crate) struct KubernetesCluster {
     /// Name of the Cluster.
     pub(crate) cluster: String,
     /// Namespace of the Cluster.
@@ -40,11 +40,11 @@ pub(crate) struct InKubernetes {
     pub(crate) kubeconfig: Option<PathBuf>,
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Place::Endpoint(endpoint) => endpoint.fmt(f),
-            Place::Kubernetes(InKubernetes {
+            Location::Endpoint(endpoint) => endpoint.fmt(f),
+            Location::Kubernetes(KubernetesCluster {
                 cluster,
                 namespace,
                 context,
@@ -63,29 +63,29 @@ impl fmt::Display for Place {
 /// The serialized form of a context.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Written {
+pub(crate) struct StoredContext {
     name: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     endpoint: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    kubernetes: Option<InKubernetes>,
+    kubernetes: Option<KubernetesCluster>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     namespace: Option<String>,
 }
 
-impl TryFrom<Written> for Context {
+impl TryFrom<StoredContext> for Context {
     type Error = String;
 
-    fn try_from(written: Written) -> Result<Context, String> {
-        let Written {
+    fn try_from(stored: StoredContext) -> Result<Context, String> {
+        let StoredContext {
             name,
             endpoint,
             kubernetes,
             namespace,
-        } = written;
-        let place = match (endpoint, kubernetes) {
-            (Some(endpoint), None) => Place::Endpoint(endpoint),
-            (None, Some(kubernetes)) => Place::Kubernetes(kubernetes),
+        } = stored;
+        let location = match (endpoint, kubernetes) {
+            (Some(endpoint), None) => Location::Endpoint(endpoint),
+            (None, Some(kubernetes)) => Location::Kubernetes(kubernetes),
             _ => {
                 return Err(format!(
                     "context {name} must have one of endpoint and kubernetes"
@@ -94,19 +94,19 @@ impl TryFrom<Written> for Context {
         };
         Ok(Context {
             name,
-            place,
+            place: location,
             namespace,
         })
     }
 }
 
-impl From<Context> for Written {
-    fn from(context: Context) -> Written {
+impl From<Context> for StoredContext {
+    fn from(context: Context) -> StoredContext {
         let (endpoint, kubernetes) = match context.place {
-            Place::Endpoint(endpoint) => (Some(endpoint), None),
-            Place::Kubernetes(kubernetes) => (None, Some(kubernetes)),
+            Location::Endpoint(endpoint) => (Some(endpoint), None),
+            Location::Kubernetes(kubernetes) => (None, Some(kubernetes)),
         };
-        Written {
+        StoredContext {
             name: context.name,
             endpoint,
             kubernetes,
@@ -123,7 +123,7 @@ pub(crate) mod tests {
     pub(crate) fn demo() -> Context {
         Context {
             name: "demo".to_owned(),
-            place: Place::Kubernetes(InKubernetes {
+            place: Location::Kubernetes(KubernetesCluster {
                 cluster: "demo".to_owned(),
                 namespace: "shop".to_owned(),
                 context: Some("kind".to_owned()),
@@ -136,12 +136,12 @@ pub(crate) mod tests {
     #[test]
     fn files_without_kubernetes_are_read_as_before() {
         let context: Context = serde_yaml::from_str("name: home\nendpoint: home:7650\n").unwrap();
-        assert_eq!(context.place, Place::Endpoint("home:7650".to_owned()));
+        assert_eq!(context.place, Location::Endpoint("home:7650".to_owned()));
         assert_eq!(context.namespace, None);
     }
 
     #[test]
-    fn a_cluster_resource_is_written_for_people() {
+    fn kubernetes_context_round_trips_as_readable_yaml() {
         let text = "name: demo\nkubernetes:\n  cluster: demo\n  namespace: shop\n  \
                     context: kind\nnamespace: shop\n";
         assert_eq!(serde_yaml::to_string(&demo()).unwrap(), text);
@@ -153,7 +153,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_context_is_in_one_place_and_has_no_unknown_keys() {
+    fn context_has_exactly_one_location_and_no_unknown_keys() {
         let check = |text: &str, part: &str| {
             let error = serde_yaml::from_str::<Context>(text)
                 .unwrap_err()

@@ -1,10 +1,10 @@
 //! Detects input that is probably not in the inferred format. Used only without `--format`.
 
-use super::described::Described;
-use super::input::{Fault, Input};
+use super::envelope::Envelope;
+use super::input::{Input, InputError};
 
 /// Rejects a multi-line JSON or XML document that would be split into one record per line.
-pub(super) fn refuse_document(first_line: &[u8]) -> Result<(), Fault> {
+pub(super) fn reject_document(first_line: &[u8]) -> Result<(), InputError> {
     let (why, fix) = match first_line.trim_ascii() {
         b"{" | b"[" => (
             "a JSON value starts there and spans several lines",
@@ -16,7 +16,7 @@ pub(super) fn refuse_document(first_line: &[u8]) -> Result<(), Fault> {
         ),
         _ => return Ok(()),
     };
-    Err(Fault {
+    Err(InputError {
         line: 1,
         why: why.to_owned(),
         fix: Some(fix.to_owned()),
@@ -25,11 +25,11 @@ pub(super) fn refuse_document(first_line: &[u8]) -> Result<(), Fault> {
 
 /// Warns if the input looks like a consumer's JSON output, which would be stored as plain values.
 /// That may be intended.
-pub(super) fn note_described(first_value: &[u8], input: &mut Input<'_>) {
+pub(super) fn warn_if_envelope(first_value: &[u8], input: &mut Input<'_>) {
     let names = ["\"timestamp_ms\"", "\"offset\""];
     let is_named = |json: &str| names.iter().any(|name| json.contains(name));
     if std::str::from_utf8(first_value).is_ok_and(is_named)
-        && serde_json::from_slice::<Described>(first_value).is_ok()
+        && serde_json::from_slice::<Envelope>(first_value).is_ok()
     {
         input.note(
             "the input describes records and is stored unchanged; --format ndjson stores the \
