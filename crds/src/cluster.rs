@@ -157,9 +157,9 @@ impl Cluster {
 impl ClusterSpec {
     /// Returns whether Topics in `namespace` may refer to this cluster, which is in the namespace
     /// `own`.
-    pub fn takes_topics_of(&self, namespace: &str, own: &str) -> bool {
+    pub fn allows_topics_from(&self, namespace: &str, cluster_namespace: &str) -> bool {
         match self.topic_namespaces.as_slice() {
-            [] => namespace == own,
+            [] => namespace == cluster_namespace,
             listed => listed.iter().any(|name| name == "*" || name == namespace),
         }
     }
@@ -409,7 +409,7 @@ impl Finding {
 
     /// Returns whether this is a placement finding. The operator raises these, because brokers do
     /// not know their nodes.
-    pub fn is_about_placement(&self) -> bool {
+    pub fn is_placement_finding(&self) -> bool {
         [Finding::MAJORITY_ON_ONE_NODE, Finding::MAJORITY_IN_ONE_ZONE].contains(&&*self.reason)
     }
 }

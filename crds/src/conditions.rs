@@ -100,7 +100,7 @@ impl Reason {
 
 /// The outcome of a reconciliation, from which the three conditions are derived.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
+pub enum Readiness {
     /// The actual state matches the spec.
     Ready {
         /// One-sentence summary of the current state.
@@ -122,10 +122,10 @@ pub enum Verdict {
     },
 }
 
-impl Verdict {
+impl Readiness {
     /// Creates the outcome for an unexpected, possibly transient error.
-    pub fn error(error: &impl std::fmt::Display) -> Verdict {
-        Verdict::Reconciling {
+    pub fn error(error: &impl std::fmt::Display) -> Readiness {
+        Readiness::Reconciling {
             reason: Reason::Error,
             message: format!("will try again: {error}"),
         }
@@ -134,17 +134,17 @@ impl Verdict {
     /// Returns the reason of the `Ready` condition.
     pub fn reason(&self) -> Reason {
         match self {
-            Verdict::Ready { .. } => Reason::Ready,
-            Verdict::Reconciling { reason, .. } | Verdict::Stalled { reason, .. } => *reason,
+            Readiness::Ready { .. } => Reason::Ready,
+            Readiness::Reconciling { reason, .. } | Readiness::Stalled { reason, .. } => *reason,
         }
     }
 
     /// Returns the message of the `Ready` condition.
     pub fn message(&self) -> &str {
         match self {
-            Verdict::Ready { message }
-            | Verdict::Reconciling { message, .. }
-            | Verdict::Stalled { message, .. } => message,
+            Readiness::Ready { message }
+            | Readiness::Reconciling { message, .. }
+            | Readiness::Stalled { message, .. } => message,
         }
     }
 }
@@ -153,15 +153,15 @@ impl Verdict {
 /// an unchanged resource status equals the old one and need not be written.
 pub fn set_conditions(
     conditions: &mut Vec<Condition>,
-    verdict: &Verdict,
+    readiness: &Readiness,
     generation: Option<i64>,
     now: &Time,
 ) {
-    let is = |value: bool| if value { "True" } else { "False" };
-    let (reason, message) = (verdict.reason(), verdict.message());
-    let ready = matches!(verdict, Verdict::Ready { .. });
-    let reconciling = matches!(verdict, Verdict::Reconciling { .. });
-    let stalled = matches!(verdict, Verdict::Stalled { .. });
+    let status_text = |value: bool| if value { "True" } else { "False" };
+    let (reason, message) = (readiness.reason(), readiness.message());
+    let ready = matches!(readiness, Readiness::Ready { .. });
+    let reconciling = matches!(readiness, Readiness::Reconciling { .. });
+    let stalled = matches!(readiness, Readiness::Stalled { .. });
     for (kind, value) in [
         (READY, ready),
         (RECONCILING, reconciling),
@@ -170,10 +170,10 @@ pub fn set_conditions(
         let old = conditions.iter().position(|old| old.type_ == kind);
         let unchanged = old
             .map(|index| &conditions[index])
-            .filter(|old| old.status == is(value));
+            .filter(|old| old.status == status_text(value));
         let new = Condition {
             type_: kind.to_owned(),
-            status: is(value).to_owned(),
+            status: status_text(value).to_owned(),
             reason: reason.as_str().to_owned(),
             message: message.to_owned(),
             observed_generation: generation,

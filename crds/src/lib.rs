@@ -19,7 +19,8 @@ pub use cluster::{
     ResourcesSpec, ServiceSpec, ServiceType, Severity, StorageSpec, TopicDefaults,
 };
 pub use conditions::{
-    READY, RECONCILING, Reason, STALLED, Verdict, condition, is_ready, ready_reason, set_conditions,
+    READY, RECONCILING, Readiness, Reason, STALLED, condition, is_ready, ready_reason,
+    set_conditions,
 };
 pub use limits::BROKERS_MAX;
 pub use names::{
@@ -28,7 +29,7 @@ pub use names::{
 };
 pub use quantity::{ConfigText, Quantity};
 pub use settings::{
-    Compression, DeletionPolicy, Durability, LocalRetention, Retention, given_settings,
+    Compression, DeletionPolicy, Durability, LocalRetention, Retention, specified_settings,
 };
 pub use tier::{CredentialsSecret, TierBackend, TierSpec, bucket_of};
 pub use topic::{

@@ -30,13 +30,13 @@ impl fmt::Display for Quantity {
 fn number_or_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     #[derive(Deserialize)]
     #[serde(untagged)]
-    enum Written {
+    enum NumberOrText {
         Number(i64),
         Text(String),
     }
-    Ok(match Written::deserialize(deserializer)? {
-        Written::Number(number) => number.to_string(),
-        Written::Text(text) => text,
+    Ok(match NumberOrText::deserialize(deserializer)? {
+        NumberOrText::Number(number) => number.to_string(),
+        NumberOrText::Text(text) => text,
     })
 }
 
@@ -102,8 +102,8 @@ mod tests {
         assert_eq!(amount("1.5Gi"), amount("1536Mi"));
         assert_eq!(amount("500m"), amount("0.5"));
         assert!(amount("10G") < amount("10Gi"));
-        for nonsense in ["", "Gi", "1 Gi", "1.2.3", "-1", "ten"] {
-            assert_eq!(amount(nonsense), None, "{nonsense}");
+        for invalid in ["", "Gi", "1 Gi", "1.2.3", "-1", "ten"] {
+            assert_eq!(amount(invalid), None, "{invalid}");
         }
     }
 }

@@ -92,11 +92,11 @@ pub struct LocalRetention {
 
 /// Returns the topic settings specified in a Topic's `spec` or a Cluster's `topicDefaults`, with
 /// their unparsed values.
-pub fn given_settings(spec: &impl Serialize) -> Vec<(&'static Setting, String)> {
+pub fn specified_settings(spec: &impl Serialize) -> Vec<(&'static Setting, String)> {
     let spec = serde_json::to_value(spec).expect("a resource is plain data");
     let text = |setting: &'static Setting| {
-        let place = format!("/{}", setting.field.replace('.', "/"));
-        match spec.pointer(&place)? {
+        let pointer = format!("/{}", setting.field.replace('.', "/"));
+        match spec.pointer(&pointer)? {
             Value::String(text) => Some((setting, text.clone())),
             value => Some((setting, value.to_string())),
         }
@@ -112,12 +112,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_schema_lets_through_what_is_read_and_little_else() {
-        let check = |pattern: &str, form: Form, texts: &str, is_read: bool| {
+    fn schema_patterns_match_what_the_parser_accepts() {
+        let check = |pattern: &str, form: Form, texts: &str, is_valid: bool| {
             let pattern = Regex::new(pattern).unwrap();
             for text in texts.split(',') {
-                assert_eq!(form.parse(text).is_ok(), is_read, "{text}");
-                assert_eq!(pattern.is_match(text), is_read, "{text}");
+                assert_eq!(form.parse(text).is_ok(), is_valid, "{text}");
+                assert_eq!(pattern.is_match(text), is_valid, "{text}");
             }
         };
         let time = Form::TimeOrForever(0, 1);
@@ -129,9 +129,9 @@ mod tests {
         );
         check(TIME_OR_FOREVER, time, ",7,d,-7d,7M,1h30,7 days,ever", false);
         let size = "0,1048576,64Ki,64KiB,1.5 GiB,10G,10MB,512b,64k";
-        let no_size = ",Ki,10X,-2,10iB,1e9,7d";
+        let invalid_sizes = ",Ki,10X,-2,10iB,1e9,7d";
         check(SIZE, Form::Size(0, 1), size, true);
-        check(SIZE, Form::Size(0, 1), no_size, false);
+        check(SIZE, Form::Size(0, 1), invalid_sizes, false);
         let unlimited = Form::SizeOrUnlimited(0, 1);
         check(SIZE_OR_UNLIMITED, unlimited, size, true);
         check(
@@ -140,6 +140,6 @@ mod tests {
             "unlimited,unbounded,forever,-1",
             true,
         );
-        check(SIZE_OR_UNLIMITED, unlimited, no_size, false);
+        check(SIZE_OR_UNLIMITED, unlimited, invalid_sizes, false);
     }
 }

@@ -28,13 +28,13 @@ fn schema(
 }
 
 #[test]
-fn every_field_says_what_it_is() {
+fn every_field_has_a_description() {
     for definition in [Cluster::crd(), Topic::crd()] {
         let schema = schema(&definition);
         let mut found = Vec::new();
         properties(&schema, &definition.spec.names.kind, &mut found);
         assert!(found.len() > 30);
-        let silent: Vec<_> = found
+        let undocumented: Vec<_> = found
             .iter()
             .filter(|(_, field)| {
                 let text = field.get("description").and_then(Value::as_str);
@@ -43,13 +43,13 @@ fn every_field_says_what_it_is() {
             .map(|(path, _)| path)
             .filter(|path| !path.ends_with(".metadata"))
             .collect();
-        assert!(silent.is_empty(), "no description: {silent:?}");
+        assert!(undocumented.is_empty(), "no description: {undocumented:?}");
     }
 }
 
 #[test]
-fn a_topic_has_a_place_for_every_setting_and_a_cluster_refuses_it_twice() {
-    let of = |definition| {
+fn every_topic_setting_has_a_field_and_is_rejected_in_the_cluster_config() {
+    let fields_of = |definition| {
         let schema = schema(definition);
         let mut found = Vec::new();
         properties(&schema, "", &mut found);
@@ -59,7 +59,7 @@ fn a_topic_has_a_place_for_every_setting_and_a_cluster_refuses_it_twice() {
             .map(text)
             .collect::<std::collections::BTreeMap<_, _>>()
     };
-    let (topic, cluster) = (of(&Topic::crd()), of(&Cluster::crd()));
+    let (topic, cluster) = (fields_of(&Topic::crd()), fields_of(&Cluster::crd()));
     for setting in headwater_settings::TOPIC_SETTINGS {
         let field = setting.field;
         match field.strip_prefix("config.") {
@@ -68,8 +68,8 @@ fn a_topic_has_a_place_for_every_setting_and_a_cluster_refuses_it_twice() {
         }
         if let Some(key) = setting.key {
             let has_field = cluster.contains_key(&format!(".spec.topicDefaults.{field}"));
-            let is_refused = cluster[".spec.config"].contains(&format!("'{key}'"));
-            assert_eq!(has_field, is_refused, "{key} in spec.config of a Cluster");
+            let is_rejected = cluster[".spec.config"].contains(&format!("'{key}'"));
+            assert_eq!(has_field, is_rejected, "{key} in spec.config of a Cluster");
         }
     }
 }
@@ -105,36 +105,42 @@ fn every_rule_has_a_message() {
 }
 
 #[test]
-fn a_status_that_says_nothing_new_is_equal_to_the_old_one() {
+fn an_unchanged_status_equals_the_old_one() {
     let time = |second| {
         let time = k8s_openapi::jiff::Timestamp::from_second(second).unwrap();
         k8s_openapi::apimachinery::pkg::apis::meta::v1::Time(time)
     };
-    let verdict = Verdict::Ready {
+    let readiness = Readiness::Ready {
         message: "6 partitions".to_owned(),
     };
     let mut first = Vec::new();
-    set_conditions(&mut first, &verdict, Some(1), &time(1));
+    set_conditions(&mut first, &readiness, Some(1), &time(1));
     let mut second = first.clone();
-    set_conditions(&mut second, &verdict, Some(1), &time(2));
+    set_conditions(&mut second, &readiness, Some(1), &time(2));
     assert_eq!(first, second);
     assert!(is_ready(&second, Some(1)) && !is_ready(&second, Some(2)));
 
-    let verdict = Verdict::Stalled {
+    let readiness = Readiness::Stalled {
         reason: Reason::Refused,
         message: "no".to_owned(),
     };
-    set_conditions(&mut second, &verdict, Some(1), &time(3));
-    let of = |kind| condition(&second, kind).unwrap();
+    set_conditions(&mut second, &readiness, Some(1), &time(3));
+    let condition_of = |kind| condition(&second, kind).unwrap();
     assert_eq!(
-        (of(READY).status.as_str(), &of(READY).last_transition_time),
+        (
+            condition_of(READY).status.as_str(),
+            &condition_of(READY).last_transition_time
+        ),
         ("False", &time(3))
     );
     assert_eq!(
-        (of(STALLED).status.as_str(), of(STALLED).reason.as_str()),
+        (
+            condition_of(STALLED).status.as_str(),
+            condition_of(STALLED).reason.as_str()
+        ),
         ("True", "Refused")
     );
     // The status is still false, so the transition time is unchanged.
-    assert_eq!(of(RECONCILING).last_transition_time, time(1));
+    assert_eq!(condition_of(RECONCILING).last_transition_time, time(1));
     assert_eq!(second.len(), 3);
 }

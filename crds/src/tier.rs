@@ -118,11 +118,11 @@ impl TierSpec {
             ("endpoint", &self.endpoint),
             ("account", &self.account),
         ];
-        let mut mark = '?';
+        let mut separator = '?';
         for (name, value) in options {
             if let Some(value) = value {
-                url.push_str(&format!("{mark}{name}={value}"));
-                mark = '&';
+                url.push_str(&format!("{separator}{name}={value}"));
+                separator = '&';
             }
         }
         url
@@ -130,10 +130,10 @@ impl TierSpec {
 
     /// Returns whether this tier refers to `bucket`, given in the format of [`bucket_of`]. A
     /// `bucket` without an account uses the one in the Secret.
-    pub fn leads_to(&self, bucket: &str) -> bool {
-        let own = bucket_of(&self.url());
-        let without_account = own.split('?').next();
-        own == bucket || without_account == Some(bucket)
+    pub fn refers_to(&self, bucket: &str) -> bool {
+        let configured = bucket_of(&self.url());
+        let without_account = configured.split('?').next();
+        configured == bucket || without_account == Some(bucket)
     }
 
     /// Returns the keys that the credentials Secret must contain.
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bucket_becomes_the_address_that_the_broker_takes() {
+    fn tier_spec_converts_to_the_broker_url() {
         check(
             "{backend: s3, bucket: logs, endpoint: 'https://s3.example.com'}",
             "s3://logs?endpoint=https://s3.example.com",
@@ -197,30 +197,30 @@ mod tests {
     }
 
     #[test]
-    fn a_tier_leads_to_its_bucket_whatever_the_way_there() {
-        let leads = |yaml: &str, bucket: &str| {
+    fn tier_matches_its_bucket_regardless_of_region_and_endpoint() {
+        let refers_to = |yaml: &str, bucket: &str| {
             let tier: TierSpec = serde_yaml::from_str(yaml).unwrap();
-            tier.leads_to(bucket)
+            tier.refers_to(bucket)
         };
         let s3 = "{backend: s3, bucket: logs, prefix: prod, region: us-east-1}";
-        assert!(leads(s3, "s3://logs/prod"));
+        assert!(refers_to(s3, "s3://logs/prod"));
         for other in [
             "s3://logs",
             "s3://logs/prod/a",
             "s3://other/prod",
             "gcs://logs/prod",
         ] {
-            assert!(!leads(s3, other), "{other}");
+            assert!(!refers_to(s3, other), "{other}");
         }
         let azure =
             "{backend: azblob, bucket: logs, account: acme, endpoint: 'https://a.example.com'}";
-        assert!(leads(azure, "azblob://logs?account=acme"));
+        assert!(refers_to(azure, "azblob://logs?account=acme"));
         assert!(
-            leads(azure, "azblob://logs"),
+            refers_to(azure, "azblob://logs"),
             "the account was in the Secret"
         );
-        assert!(!leads(azure, "azblob://logs?account=other"));
-        assert!(!leads(
+        assert!(!refers_to(azure, "azblob://logs?account=other"));
+        assert!(!refers_to(
             "{backend: azblob, bucket: logs}",
             "azblob://logs?account=acme"
         ));

@@ -185,7 +185,7 @@ fn one() -> i32 {
 
 impl Topic {
     /// Returns whether the resource has been bound to a topic. The binding is permanent.
-    pub fn is_applied(&self) -> bool {
+    pub fn is_bound(&self) -> bool {
         let status = self.status.as_ref();
         status.is_some_and(|status| status.topic_id.is_some())
     }
@@ -193,8 +193,11 @@ impl Topic {
     /// Returns the namespace and name of the topic in the cluster.
     pub fn names(&self) -> (&str, &str) {
         let namespace = self.metadata.namespace.as_deref().unwrap_or_default();
-        let own = self.metadata.name.as_deref().unwrap_or_default();
-        (namespace, self.spec.topic_name.as_deref().unwrap_or(own))
+        let resource_name = self.metadata.name.as_deref().unwrap_or_default();
+        (
+            namespace,
+            self.spec.topic_name.as_deref().unwrap_or(resource_name),
+        )
     }
 
     /// Returns the topic's name in the cluster, as `namespace/name`.
@@ -205,10 +208,10 @@ impl Topic {
 
     /// Returns the namespace and name of the referenced Cluster.
     pub fn cluster(&self) -> (&str, &str) {
-        let own = self.metadata.namespace.as_deref().unwrap_or_default();
+        let topic_namespace = self.metadata.namespace.as_deref().unwrap_or_default();
         let reference = &self.spec.cluster_ref;
         (
-            reference.namespace.as_deref().unwrap_or(own),
+            reference.namespace.as_deref().unwrap_or(topic_namespace),
             &reference.name,
         )
     }

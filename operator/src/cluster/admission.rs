@@ -1,7 +1,7 @@
 //! Validates a spec before any of it is applied: locally, against a running broker and against the
 //! API server.
 
-use headwater_crds::{Cluster, Reason, Verdict};
+use headwater_crds::{Cluster, Readiness, Reason};
 use serde_json::Value;
 
 use super::dereference::Found;
@@ -16,7 +16,7 @@ pub(super) async fn admit(
     context: &Context,
     cluster: &Cluster,
     found: &Found,
-) -> Result<ValidCluster, Verdict> {
+) -> Result<ValidCluster, Readiness> {
     let valid = validate::validate(cluster, found, &context.settings)?;
     check_configuration(context, cluster, &valid, found).await?;
     let last_valid = cluster.last_valid_spec();
@@ -24,11 +24,13 @@ pub(super) async fn admit(
     if is_running && last_valid.as_ref() != Some(&cluster.spec) {
         let tried = dry_run(context, cluster, &valid, found).await;
         tried.map_err(|error| match error {
-            Error::Kubernetes(kube::Error::Api(status)) if status.code == 422 => Verdict::Stalled {
-                reason: Reason::InvalidSpec,
-                message: format!("the API server rejects this spec: {}", status.message),
-            },
-            error => Verdict::error(&error),
+            Error::Kubernetes(kube::Error::Api(status)) if status.code == 422 => {
+                Readiness::Stalled {
+                    reason: Reason::InvalidSpec,
+                    message: format!("the API server rejects this spec: {}", status.message),
+                }
+            }
+            error => Readiness::error(&error),
         })?;
     }
     Ok(valid)
@@ -40,7 +42,7 @@ async fn check_configuration(
     cluster: &Cluster,
     valid: &ValidCluster,
     found: &Found,
-) -> Result<(), Verdict> {
+) -> Result<(), Readiness> {
     let is_applied = found.stateful_set.as_ref().is_some_and(|set| {
         let memory = build::memory_of(set).zip(valid.limits.get("memory"));
         build::configuration_of(set) == Some(&build::digest(&valid.configuration))
@@ -49,7 +51,7 @@ async fn check_configuration(
     if is_applied {
         return Ok(());
     }
-    let rejected = |problems: &str| Verdict::Stalled {
+    let rejected = |problems: &str| Readiness::Stalled {
         reason: Reason::InvalidConfiguration,
         message: format!("the broker would not start with this configuration: {problems}"),
     };
@@ -67,7 +69,7 @@ async fn check_configuration(
                 return Err(rejected(&problems));
             }
             Err(BrokerError::Unreachable(why)) => {
-                return Err(Verdict::Reconciling {
+                return Err(Readiness::Reconciling {
                     reason: Reason::BrokerNotReady,
                     message: format!("waiting for a broker to check the new configuration: {why}"),
                 });

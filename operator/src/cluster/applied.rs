@@ -24,7 +24,7 @@ fn another_bucket(cluster: &Cluster, found: &Found) -> Option<String> {
             "spec.tier is not set".to_owned(),
             "set spec.tier again; to stop uploads, set spec.topicDefaults.tiering to false",
         ),
-        Some(tier) if tier.leads_to(bucket) => return None,
+        Some(tier) if tier.refers_to(bucket) => return None,
         Some(tier) => (
             format!("spec.tier names {}", headwater_crds::bucket_of(&tier.url())),
             "restore the previous backend, bucket, prefix and account in spec.tier",

@@ -1,6 +1,6 @@
 //! Applies the objects that a Cluster owns.
 
-use headwater_crds::{Cluster, Reason, Verdict};
+use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::api::{Api, DeleteParams};
 
@@ -10,7 +10,7 @@ use super::{Error, build, claims, disk};
 use crate::apply::{self, Ensured};
 use crate::context::Context;
 
-/// Applies every child except the disruption budget. Returns the StatefulSet, or a `Verdict` that
+/// Applies every child except the disruption budget. Returns the StatefulSet, or a `Readiness` that
 /// describes what blocks it.
 pub(super) async fn ensure_all(
     context: &Context,
@@ -18,13 +18,13 @@ pub(super) async fn ensure_all(
     valid: &ValidCluster,
     found: &Found,
     claim_size: &str,
-) -> Result<Result<StatefulSet, Verdict>, Error> {
+) -> Result<Result<StatefulSet, Readiness>, Error> {
     for child in build::around_the_pod(cluster, valid)? {
         if let Err(verdict) = ensure(context, cluster, &child).await? {
             return Ok(Err(verdict));
         }
     }
-    let replacing = Verdict::Reconciling {
+    let replacing = Readiness::Reconciling {
         reason: Reason::ResizingClaim,
         message: "replacing the StatefulSet to apply the storage change; the pods keep running"
             .to_owned(),
@@ -60,18 +60,18 @@ pub(super) async fn ensure(
     context: &Context,
     cluster: &Cluster,
     child: &serde_json::Value,
-) -> Result<Result<kube::api::DynamicObject, Verdict>, Error> {
+) -> Result<Result<kube::api::DynamicObject, Readiness>, Error> {
     Ok(
         match apply::ensure(&context.client, cluster, child).await? {
             Ensured::Is(object) => Ok(*object),
-            Ensured::Taken { kind, name } => Err(Verdict::Stalled {
+            Ensured::Taken { kind, name } => Err(Readiness::Stalled {
                 reason: Reason::NameTaken,
                 message: format!(
                     "{kind} {name} exists and is not managed by this operator; delete it, or \
                      give the Cluster another name"
                 ),
             }),
-            Ensured::Leaving { kind, name } => Err(Verdict::Reconciling {
+            Ensured::Leaving { kind, name } => Err(Readiness::Reconciling {
                 reason: Reason::Applying,
                 message: format!("waiting for {kind} {name} of the previous Cluster to be deleted"),
             }),

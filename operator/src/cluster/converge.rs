@@ -1,7 +1,7 @@
 //! Applies the spec in a safe order: disk, configuration, children, broken pods, identity, members,
 //! restarts. The decisions are made by the pure sibling modules.
 
-use headwater_crds::{Cluster, Reason, Verdict};
+use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
 
 use super::dereference::{Found, InternalSecret};
@@ -58,7 +58,7 @@ async fn keep_last_valid(
     context: &Context,
     cluster: &Cluster,
     found: &Found,
-    rejection: Verdict,
+    rejection: Readiness,
 ) -> Result<Outcome, Error> {
     let set = found.stateful_set.as_ref();
     let mut kept = cluster.clone();
@@ -92,7 +92,7 @@ async fn enforce(
     scale::release_claims(context, cluster, found).await?;
     let set = match children::ensure_all(context, cluster, &valid, found, claim_size).await? {
         Ok(set) => set,
-        Err(taken @ Verdict::Stalled { .. }) => {
+        Err(taken @ Readiness::Stalled { .. }) => {
             return operate_unchanged(context, cluster, found, taken).await;
         }
         Err(verdict) => return Ok(Outcome::of(verdict)),
@@ -112,7 +112,7 @@ async fn operate_unchanged(
     context: &Context,
     cluster: &Cluster,
     found: &Found,
-    blocked: Verdict,
+    blocked: Readiness,
 ) -> Result<Outcome, Error> {
     let set = found.stateful_set.as_ref();
     let set = set.filter(|set| apply::whose(*set, cluster) == Whose::Ours);
@@ -163,11 +163,11 @@ async fn operate(
 }
 
 /// Replaces the result with `QuorumLost` if the unready pods have caused a loss of quorum.
-fn with_quorum(obstacle: Verdict, found: &Found) -> Verdict {
+fn with_quorum(obstacle: Readiness, found: &Found) -> Readiness {
     if found.quorum.is_some() || found.serving.is_empty() || found.is_too_old() {
         return obstacle;
     }
-    Verdict::Reconciling {
+    Readiness::Reconciling {
         reason: Reason::QuorumLost,
         message: format!(
             "the quorum has no leader until a majority of voters are up with their original \
@@ -180,17 +180,17 @@ fn with_quorum(obstacle: Verdict, found: &Found) -> Verdict {
 /// Returns whether to record the applied image and version as the defaults for when the spec sets
 /// neither. An explicit value is recorded only once the cluster is ready with it, so removing a bad
 /// image from the spec rolls back.
-pub(super) fn pins(cluster: &Cluster, verdict: &Verdict) -> bool {
+pub(super) fn pins(cluster: &Cluster, verdict: &Readiness) -> bool {
     let spec = &cluster.spec;
     let image = spec
         .image
         .as_ref()
         .and_then(|image| image.reference.as_ref());
     let unsaid = image.is_none() && spec.version.is_none();
-    unsaid || matches!(verdict, Verdict::Ready { .. })
+    unsaid || matches!(verdict, Readiness::Ready { .. })
 }
 
-fn serves(found: &Found) -> Verdict {
+fn serves(found: &Found) -> Readiness {
     let brokers = match found.serving.len() {
         1 => "1 broker is serving".to_owned(),
         2 => "2 brokers are serving, which is no safer than 1: the quorum needs 3 to tolerate a \
@@ -205,7 +205,7 @@ fn serves(found: &Found) -> Verdict {
     let version = broker
         .map(|broker| broker.version.as_str())
         .unwrap_or_default();
-    Verdict::Ready {
+    Readiness::Ready {
         message: format!("{brokers}, version {version}, cluster {id}"),
     }
 }

@@ -2,7 +2,7 @@
 //! garbage-collects its children while the claims and the Secret remain. With `Delete`, those are
 //! deleted too, after the pods.
 
-use headwater_crds::{CLUSTER_FINALIZER, Cluster, DeletionPolicy, Reason, Verdict};
+use headwater_crds::{CLUSTER_FINALIZER, Cluster, DeletionPolicy, Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use kube::ResourceExt as _;
@@ -91,7 +91,7 @@ async fn remove(context: &Context, cluster: &Cluster) -> Result<Option<String>, 
 }
 
 async fn wait(api: &Api<Cluster>, cluster: &Cluster, pod: &str) -> Result<(), Error> {
-    let verdict = Verdict::Reconciling {
+    let verdict = Readiness::Reconciling {
         reason: Reason::Deleting,
         message: format!("waiting for pod {pod} to stop before deleting its claim"),
     };

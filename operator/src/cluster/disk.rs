@@ -1,7 +1,7 @@
 //! Resizes the brokers' disks. This runs first, regardless of other problems with the Cluster,
 //! because disks are usually expanded when they are full.
 
-use headwater_crds::{Cluster, Reason, Verdict};
+use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, Patch, PatchParams, Preconditions};
@@ -18,23 +18,23 @@ pub(super) struct Disk {
     /// The size for the StatefulSet's claim template.
     pub(super) template: String,
     /// The condition to report, if any.
-    verdict: Option<Verdict>,
+    verdict: Option<Readiness>,
 }
 
 impl Disk {
     /// Combines this result with that of the rest of the Cluster. A disk that cannot be expanded
     /// always stalls the Cluster. An expansion in progress keeps an otherwise ready Cluster from
     /// being `Ready`.
-    pub(super) fn judge(self, other: Verdict) -> Verdict {
+    pub(super) fn judge(self, other: Readiness) -> Readiness {
         match (self.verdict, other) {
             (None, other) => other,
-            (Some(Verdict::Ready { message: note }), Verdict::Ready { message }) => {
-                Verdict::Ready {
+            (Some(Readiness::Ready { message: note }), Readiness::Ready { message }) => {
+                Readiness::Ready {
                     message: format!("{message}; {note}"),
                 }
             }
-            (Some(disk), Verdict::Ready { .. }) => disk,
-            (Some(Verdict::Stalled { reason, message }), other) => Verdict::Stalled {
+            (Some(disk), Readiness::Ready { .. }) => disk,
+            (Some(Readiness::Stalled { reason, message }), other) => Readiness::Stalled {
                 reason,
                 message: format!("{message}. Also: {}", other.message()),
             },
@@ -51,9 +51,9 @@ pub(super) async fn resize(
 ) -> Result<Disk, Error> {
     let rank = |disk: &Disk| match disk.verdict {
         None => 0,
-        Some(Verdict::Ready { .. }) => 1,
-        Some(Verdict::Reconciling { .. }) => 2,
-        Some(Verdict::Stalled { .. }) => 3,
+        Some(Readiness::Ready { .. }) => 1,
+        Some(Readiness::Reconciling { .. }) => 2,
+        Some(Readiness::Stalled { .. }) => 3,
     };
     let template = found.stateful_set.as_ref().and_then(claims::template_size);
     let mut worst = Disk {
@@ -81,7 +81,7 @@ async fn resize_claim(
         template: wanted.clone(),
         verdict,
     };
-    let growing = |capacity: &str| Verdict::Reconciling {
+    let growing = |capacity: &str| Readiness::Reconciling {
         reason: Reason::ResizingClaim,
         message: format!("claim {name} is being expanded from {capacity} to {wanted}"),
     };
@@ -89,7 +89,7 @@ async fn resize_claim(
         let spec = claim.spec.as_ref();
         let class = spec.and_then(|spec| spec.storage_class_name.as_deref());
         let class = class.unwrap_or_default();
-        Verdict::Stalled {
+        Readiness::Stalled {
             reason: Reason::ClaimNotResizable,
             message: format!(
                 "claim {name} cannot be expanded from {capacity} to {wanted}: {why}; set \
@@ -105,7 +105,7 @@ async fn resize_claim(
         Step::Larger { capacity } => {
             let message =
                 format!("claim {name} keeps its {capacity} because volumes cannot shrink");
-            return Ok(disk(Some(Verdict::Ready { message })));
+            return Ok(disk(Some(Readiness::Ready { message })));
         }
         Step::Ask {
             from,

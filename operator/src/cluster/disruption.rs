@@ -1,7 +1,7 @@
 //! Evictions. The operator's own require a restart token from the quorum, and all are limited by
 //! the PodDisruptionBudget.
 
-use headwater_crds::{Cluster, Reason, Verdict};
+use headwater_crds::{Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::change_members_request::Change;
 use kube::ResourceExt as _;
 
@@ -19,7 +19,7 @@ pub(super) async fn evict(
     cluster: &Cluster,
     found: &Found,
     eviction: &Eviction,
-) -> Result<Verdict, Error> {
+) -> Result<Readiness, Error> {
     let Eviction {
         pod,
         uid,
@@ -27,7 +27,7 @@ pub(super) async fn evict(
         token_for,
     } = eviction;
     let restarting = |message| {
-        Ok(Verdict::Reconciling {
+        Ok(Readiness::Reconciling {
             reason: Reason::Restarting,
             message,
         })
@@ -67,7 +67,7 @@ pub(super) async fn evict(
         }
         // 500: more than one disruption budget covers the pod.
         Err(kube::Error::Api(refusal)) if matches!(refusal.code, 429 | 500) => {
-            Ok(Verdict::Reconciling {
+            Ok(Readiness::Reconciling {
                 reason: Reason::EvictionRefused,
                 message: format!(
                     "pod {pod} must be recreated to apply a change, but its eviction was \
@@ -82,14 +82,14 @@ pub(super) async fn evict(
 }
 
 /// Finishes a reconciliation that ended with `reason`: returns an unneeded token, and sets the
-/// budget to allow the evictions that the quorum would allow. Returns a `Verdict` if the budget
+/// budget to allow the evictions that the quorum would allow. Returns a `Readiness` if the budget
 /// cannot be written.
 pub(super) async fn guard(
     context: &Context,
     cluster: &Cluster,
     found: &Found,
     reason: Reason,
-) -> Result<Option<Verdict>, Error> {
+) -> Result<Option<Readiness>, Error> {
     let set = found.stateful_set.as_ref();
     let Some(set) = set.filter(|set| apply::whose(*set, cluster) == Whose::Ours) else {
         return Ok(None);
@@ -109,7 +109,7 @@ pub(super) async fn guard(
             .change_members(at, Change::ReturnToken(holder))
             .await
     {
-        return Ok(Some(Verdict::error(&error)));
+        return Ok(Some(Readiness::error(&error)));
     }
     let serves =
         |slot: &Slot, quorum| slot.waits_for_room(quorum) || observe::obstacle(slot).is_none();
@@ -125,7 +125,7 @@ async fn set_budget(
     cluster: &Cluster,
     found: &Found,
     allows_one: bool,
-) -> Result<Option<Verdict>, Error> {
+) -> Result<Option<Readiness>, Error> {
     // Kubernetes counts pods that never joined as unavailable.
     let (wanted, _) = found.split(cluster.spec.replicas);
     let waits = |slot: &&Slot| {

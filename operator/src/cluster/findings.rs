@@ -82,7 +82,7 @@ pub(super) fn next(old: &[Finding], now: Vec<Finding>) -> Vec<Finding> {
 /// Returns the findings in a status that came from brokers.
 pub(super) fn of_brokers(status: &ClusterStatus) -> Vec<Finding> {
     let mut findings = status.findings.clone();
-    findings.retain(|finding| !finding.is_about_placement());
+    findings.retain(|finding| !finding.is_placement_finding());
     findings
 }
 
@@ -129,7 +129,7 @@ async fn changed(context: &Context, cluster: ClusterKey) -> Option<ObjectRef<Clu
 
 #[cfg(test)]
 mod tests {
-    use headwater_crds::{Reason, Verdict, set_conditions};
+    use headwater_crds::{Readiness, Reason, set_conditions};
     use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
     use k8s_openapi::jiff::Timestamp;
     use kube::runtime::{reflector, watcher};
@@ -200,7 +200,7 @@ mod tests {
         let address = listener.local_addr().unwrap().to_string();
         tokio::spawn(async move { while listener.accept().await.is_ok() {} });
 
-        let look = async |verdict: Verdict| {
+        let look = async |verdict: Readiness| {
             let (context, _) = fake::context(Vec::new());
             let mut cluster = fake::deleted_cluster();
             let status = cluster.status.get_or_insert_default();
@@ -226,11 +226,11 @@ mod tests {
         let message = String::new();
         let reason = Reason::BrokerNotReady;
         assert!(
-            look(Verdict::Ready {
+            look(Readiness::Ready {
                 message: message.clone()
             })
             .await
         );
-        assert!(!look(Verdict::Reconciling { reason, message }).await);
+        assert!(!look(Readiness::Reconciling { reason, message }).await);
     }
 }

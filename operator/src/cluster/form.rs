@@ -1,6 +1,6 @@
 //! Executes the decisions of `identity.rs` and maintains the cluster's Secret.
 
-use headwater_crds::{Cluster, Reason, Verdict};
+use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use kube::api::{Api, Patch, PatchParams, PostParams};
@@ -34,14 +34,14 @@ pub(super) async fn create_secret(
     })
 }
 
-/// Reconciles the cluster ID between the Secret and the disks. Returns a `Verdict` while they
+/// Reconciles the cluster ID between the Secret and the disks. Returns a `Readiness` while they
 /// disagree.
 pub(super) async fn identified(
     context: &Context,
     cluster: &Cluster,
     secret: &InternalSecret,
     slots: &[Slot],
-) -> Result<Option<Verdict>, Error> {
+) -> Result<Option<Readiness>, Error> {
     let Some(Slot {
         name: pod,
         broker: Some(broker),
@@ -68,7 +68,7 @@ pub(super) async fn identified(
         step => step,
     };
     let forming = |message| {
-        Ok(Some(Verdict::Reconciling {
+        Ok(Some(Readiness::Reconciling {
             reason: Reason::Forming,
             message,
         }))
@@ -90,7 +90,7 @@ pub(super) async fn identified(
             storage_id,
         } => {
             let Ok(uuid) = cluster_id.parse::<Uuid>() else {
-                return Ok(Some(Verdict::Stalled {
+                return Ok(Some(Readiness::Stalled {
                     reason: Reason::ClusterIdMismatch,
                     message: format!(
                         "clusterId in the Secret {} is `{cluster_id}`, which is not a UUID; \
@@ -108,7 +108,7 @@ pub(super) async fn identified(
                     events::normal(context, cluster, "ClusterFormed", note).await;
                     forming(format!("cluster {cluster_id} is formed and starting"))
                 }
-                Err(error @ BrokerError::Refused { .. }) => Ok(Some(Verdict::Stalled {
+                Err(error @ BrokerError::Refused { .. }) => Ok(Some(Readiness::Stalled {
                     reason: Reason::StorageLost,
                     message: format!(
                         "the broker rejected the request to form cluster {cluster_id}: {error}"

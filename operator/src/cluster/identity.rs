@@ -11,7 +11,7 @@
 //! | formed      | other cluster    | stall: the disk or the Secret is wrong       |
 //! | any         | data, no cluster | stall: unknown data needs manual inspection  |
 
-use headwater_crds::{Reason, Verdict, internal_secret_name};
+use headwater_crds::{Readiness, Reason, internal_secret_name};
 use headwater_proto::internal::v1::GetBrokerResponse;
 
 use super::dereference::InternalSecret;
@@ -33,7 +33,7 @@ pub(super) enum Step {
     /// Store the disk's cluster ID in the Secret and mark it as formed.
     Remember { cluster_id: String },
     /// Manual intervention is required.
-    Stop(Verdict),
+    Stop(Readiness),
 }
 
 /// Returns the slot whose disk is compared with the Secret: one that contradicts it, else one that
@@ -59,7 +59,7 @@ pub(super) fn plan(
     broker: &GetBrokerResponse,
 ) -> Step {
     let secret_name = internal_secret_name(cluster);
-    let stop = |reason, message| Step::Stop(Verdict::Stalled { reason, message });
+    let stop = |reason, message| Step::Stop(Readiness::Stalled { reason, message });
     let on_disk = Some(&broker.cluster_id).filter(|id| !id.is_empty());
     match (&secret.cluster_id, secret.formed, on_disk) {
         (Some(known), true, Some(found)) if known == found => Step::Agreed,

@@ -1,7 +1,7 @@
 //! Pure decisions about which brokers join, leave or are replaced. Each step depends only on the
 //! pods, the claims and the quorum, so a new operator can resume wherever the previous one stopped.
 
-use headwater_crds::{Cluster, Reason, Verdict};
+use headwater_crds::{Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::{BrokerState, GetMembersResponse, Member};
 use k8s_openapi::jiff::Timestamp;
 
@@ -83,12 +83,12 @@ pub(super) fn spent<'a>(cluster: &Cluster, found: &'a Found) -> Vec<&'a Slot> {
 
 /// Reports a slot that has the volume of a former broker. The operator does not delete such a
 /// volume.
-pub(super) fn returned_volume(slots: &[Slot], found: &Found) -> Option<Verdict> {
+pub(super) fn returned_volume(slots: &[Slot], found: &Found) -> Option<Readiness> {
     let quorum = found.quorum.as_ref()?;
     let slot = slots
         .iter()
         .find(|slot| slot.is_retired(quorum) && !slot.known.joined)?;
-    Some(Verdict::Stalled {
+    Some(Readiness::Stalled {
         reason: Reason::StorageLost,
         message: format!(
             "the volume of claim {} belongs to a broker that has left the cluster; back up any \
@@ -216,10 +216,10 @@ fn balance(cluster: &Cluster, quorum: &GetMembersResponse) -> Option<Step<'stati
 }
 
 /// Returns what a cluster whose pods are all ready is still waiting for, if anything.
-pub(super) fn progress(cluster: &Cluster, found: &Found) -> Option<Verdict> {
-    let waits = |reason, message| Some(Verdict::Reconciling { reason, message });
+pub(super) fn progress(cluster: &Cluster, found: &Found) -> Option<Readiness> {
+    let waits = |reason, message| Some(Readiness::Reconciling { reason, message });
     if found.is_too_old() {
-        return (cluster.spec.replicas > 1).then(|| Verdict::Stalled {
+        return (cluster.spec.replicas > 1).then(|| Readiness::Stalled {
             reason: Reason::VersionTooOld,
             message: format!(
                 "the broker version supports only single-broker clusters; set spec.version to \

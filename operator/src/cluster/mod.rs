@@ -32,7 +32,7 @@ use std::time::{Duration, Instant};
 
 use futures::StreamExt as _;
 use headwater_crds::{
-    CLUSTER_FINALIZER, Cluster, DeletionPolicy, READY, Reason, Verdict, condition,
+    CLUSTER_FINALIZER, Cluster, DeletionPolicy, READY, Readiness, Reason, condition,
 };
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Service, ServiceAccount};
@@ -138,7 +138,7 @@ async fn reconcile(cluster: Arc<Cluster>, context: Arc<Context>) -> Result<Actio
     if let Err(error) = &result {
         let namespace = cluster.namespace().unwrap_or_default();
         let api = Api::namespaced(context.client.clone(), &namespace);
-        let new = status::with_verdict(&cluster, &Verdict::error(error));
+        let new = status::with_verdict(&cluster, &Readiness::error(error));
         let told = apply::status(&api, &*cluster, cluster.status.as_ref(), &new);
         // If the status update fails too, the error is still logged.
         drop(tokio::time::timeout(RETRY_AFTER, told).await);
@@ -175,7 +175,7 @@ async fn reconcile_once(seen: &Cluster, context: &Context) -> Result<Action, Err
     let new = status::status(&old, cluster, &outcome, &found);
     apply::status(&api, cluster, cluster.status.as_ref(), &new).await?;
     let verdict = &outcome.verdict;
-    if let Verdict::Stalled { reason, message } = verdict
+    if let Readiness::Stalled { reason, message } = verdict
         && headwater_crds::ready_reason(&old.conditions) != Some(reason.as_str())
     {
         events::warning(context, cluster, reason.as_str(), message.clone()).await;
@@ -199,7 +199,7 @@ async fn reconcile_once(seen: &Cluster, context: &Context) -> Result<Action, Err
 
 /// Returns the requeue delay. Changes to pods, claims and other children trigger a reconciliation,
 /// but changes in a broker's state do not.
-fn look_again(verdict: &Verdict, found: &Found) -> Option<Duration> {
+fn look_again(verdict: &Readiness, found: &Found) -> Option<Duration> {
     let serving = !found.serving.is_empty();
     // The groups topic catches up without an event, and the disruption budget must be relaxed
     // afterwards.
@@ -208,22 +208,24 @@ fn look_again(verdict: &Verdict, found: &Found) -> Option<Duration> {
         .as_ref()
         .is_some_and(|quorum| !quorum.any_may_stop);
     match verdict {
-        Verdict::Ready { .. } | Verdict::Stalled { .. } if is_budget_closed => Some(RETRY_AFTER),
-        Verdict::Ready { .. } => None,
-        Verdict::Stalled {
+        Readiness::Ready { .. } | Readiness::Stalled { .. } if is_budget_closed => {
+            Some(RETRY_AFTER)
+        }
+        Readiness::Ready { .. } => None,
+        Readiness::Stalled {
             reason: Reason::Paused,
             ..
         } if serving => None,
-        Verdict::Reconciling {
+        Readiness::Reconciling {
             reason: Reason::Unschedulable | Reason::ImagePullFailed | Reason::BrokerFailing,
             ..
         }
-        | Verdict::Stalled { .. } => Some(LATER),
+        | Readiness::Stalled { .. } => Some(LATER),
         // Secrets are not watched, so their changes trigger no event.
-        Verdict::Reconciling {
+        Readiness::Reconciling {
             reason: Reason::TierCredentialsMissing,
             ..
         } => Some(RETRY_AFTER),
-        Verdict::Reconciling { .. } => Some(SOON),
+        Readiness::Reconciling { .. } => Some(SOON),
     }
 }

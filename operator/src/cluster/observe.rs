@@ -1,6 +1,6 @@
 //! Pure functions that summarise the state of a broker's pod in one human-readable sentence.
 
-use headwater_crds::{Reason, Verdict};
+use headwater_crds::{Readiness, Reason};
 use headwater_proto::internal::v1::BrokerState;
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 
@@ -21,7 +21,7 @@ const LAST_WORDS_CHARS_MAX: usize = 600;
 
 /// Returns the most severe reason that a broker is not serving, preferring faults to waits. `None`
 /// if all are serving.
-pub(super) fn worst_obstacle(slots: &[Slot]) -> Option<Verdict> {
+pub(super) fn worst_obstacle(slots: &[Slot]) -> Option<Readiness> {
     let obstacles = slots.iter().filter_map(obstacle);
     obstacles.min_by_key(|verdict| match verdict.reason() {
         Reason::Forming => 2,
@@ -31,8 +31,8 @@ pub(super) fn worst_obstacle(slots: &[Slot]) -> Option<Verdict> {
 }
 
 /// Returns the reason that the broker is not serving, or `None` if it is.
-pub(super) fn obstacle(slot: &Slot) -> Option<Verdict> {
-    let waits = |reason, message: String| Some(Verdict::Reconciling { reason, message });
+pub(super) fn obstacle(slot: &Slot) -> Option<Readiness> {
+    let waits = |reason, message: String| Some(Readiness::Reconciling { reason, message });
     let name = &slot.name;
     let Some(pod) = &slot.pod else {
         return waits(

@@ -1,9 +1,9 @@
 //! The result of reconciling a Cluster, from which its status is written.
 
-use headwater_crds::{Reason, Verdict};
+use headwater_crds::{Readiness, Reason};
 
 pub(super) struct Outcome {
-    pub(super) verdict: Verdict,
+    pub(super) verdict: Readiness,
     /// The reason before the disk outcome was combined into `verdict`. Indicates whether an
     /// eviction is in progress.
     pub(super) restart_reason: Reason,
@@ -15,7 +15,7 @@ pub(super) struct Outcome {
     pub(super) valid_spec: Option<String>,
     pub(super) is_configuration_rejected: bool,
     /// The state of the running brokers, while `verdict` is about a change that cannot be applied.
-    pub(super) running: Option<Verdict>,
+    pub(super) running: Option<Readiness>,
 }
 
 /// The image and version that run until the spec requests others.
@@ -26,7 +26,7 @@ pub(super) struct Pinned {
 
 impl Outcome {
     /// Creates an outcome that changes only the conditions.
-    pub(super) fn of(verdict: Verdict) -> Outcome {
+    pub(super) fn of(verdict: Readiness) -> Outcome {
         Outcome {
             restart_reason: verdict.reason(),
             verdict,
@@ -39,12 +39,12 @@ impl Outcome {
     }
 
     /// Reports a blocked change first, followed by the state of the brokers that run without it.
-    pub(super) fn despite(self, mut blocked: Verdict) -> Outcome {
-        let (Verdict::Ready { message }
-        | Verdict::Reconciling { message, .. }
-        | Verdict::Stalled { message, .. }) = &mut blocked;
+    pub(super) fn despite(self, mut blocked: Readiness) -> Outcome {
+        let (Readiness::Ready { message }
+        | Readiness::Reconciling { message, .. }
+        | Readiness::Stalled { message, .. }) = &mut blocked;
         message.push_str(". The last valid spec remains in effect");
-        if !matches!(self.verdict, Verdict::Ready { .. }) {
+        if !matches!(self.verdict, Readiness::Ready { .. }) {
             let (reason, state) = (self.verdict.reason().as_str(), self.verdict.message());
             message.push_str(&format!(" ({reason}: {state})"));
         }

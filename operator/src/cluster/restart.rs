@@ -1,6 +1,6 @@
 //! Pure decision of which pod to restart next.
 
-use headwater_crds::{Reason, Verdict};
+use headwater_crds::{Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Pod, PodSpec};
 use kube::ResourceExt as _;
@@ -19,7 +19,7 @@ pub(super) enum Step {
     /// become ready.
     Nothing,
     /// No pod may be evicted now.
-    Hold(Verdict),
+    Hold(Readiness),
     Evict(Eviction),
 }
 
@@ -58,7 +58,7 @@ pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
         .as_ref()
         .filter(|status| status.observed_generation == set.metadata.generation);
     let Some(newest) = status.and_then(|status| status.update_revision.as_ref()) else {
-        return Step::Hold(Verdict::Reconciling {
+        return Step::Hold(Readiness::Reconciling {
             reason: Reason::Applying,
             message: "waiting for the StatefulSet controller".to_owned(),
         });
@@ -140,8 +140,8 @@ pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
     }
 }
 
-fn claim_terminating(pod: &str) -> Verdict {
-    Verdict::Stalled {
+fn claim_terminating(pod: &str) -> Readiness {
+    Readiness::Stalled {
         reason: Reason::ClaimTerminating,
         message: format!(
             "claim {} was deleted, so a restart of pod {pod} would delete its volume; keep the volume by setting its \

@@ -1,7 +1,7 @@
 //! Executes the decisions of `members.rs`.
 
 use headwater_core::reason::Reason as Refusal;
-use headwater_crds::{Cluster, Reason, Verdict};
+use headwater_crds::{Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::{
     JoinClusterRequest, Member, Rebalance, Replace, ScaleIn, SetRack,
@@ -21,9 +21,9 @@ use crate::{apply, events};
 #[derive(Default)]
 pub(super) struct Scaled {
     /// The last step that succeeded.
-    pub(super) taken: Option<Verdict>,
+    pub(super) taken: Option<Readiness>,
     /// The last step that was rejected.
-    pub(super) refused: Option<Verdict>,
+    pub(super) refused: Option<Readiness>,
     /// The new `status.balancedOver`.
     pub(super) balanced_over: Option<String>,
 }
@@ -76,7 +76,7 @@ pub(super) async fn scale(
             }
             _ => events::normal(context, cluster, event, message.clone()).await,
         }
-        scaled.taken = Some(Verdict::Reconciling { reason, message });
+        scaled.taken = Some(Readiness::Reconciling { reason, message });
         match step {
             Step::Rebalance(digest) => scaled.balanced_over = Some(digest),
             Step::Abandon(slot, _) => {
@@ -218,9 +218,9 @@ fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
     }
 }
 
-fn refusal(step: &Step<'_>, error: &BrokerError) -> Verdict {
+fn refusal(step: &Step<'_>, error: &BrokerError) -> Readiness {
     match (step, error) {
-        (Step::ScaleIn(_), BrokerError::Refused { .. }) => Verdict::Stalled {
+        (Step::ScaleIn(_), BrokerError::Refused { .. }) => Readiness::Stalled {
             reason: Reason::ScaleInRefused,
             message: format!(
                 "{error}. All brokers keep running; lower spec.replicationFactor of these Topics, or raise spec.replicas"
@@ -238,7 +238,7 @@ fn refusal(step: &Step<'_>, error: &BrokerError) -> Verdict {
                      to it"
                 ),
             };
-            Verdict::Stalled {
+            Readiness::Stalled {
                 reason: Reason::StorageLost,
                 message: format!(
                     "pod {} has lost its volume: {error}. {remedy}",
@@ -246,6 +246,6 @@ fn refusal(step: &Step<'_>, error: &BrokerError) -> Verdict {
                 ),
             }
         }
-        _ => Verdict::error(error),
+        _ => Readiness::error(error),
     }
 }

@@ -1,7 +1,7 @@
 //! Pure functions that compute a Cluster's status.
 
 use headwater_crds::{
-    BrokerStatus, Cluster, ClusterStatus, Verdict, internal_secret_name, set_conditions,
+    BrokerStatus, Cluster, ClusterStatus, Readiness, internal_secret_name, set_conditions,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
@@ -79,7 +79,7 @@ pub(super) fn status(
 }
 
 /// Returns the existing status with only the conditions updated.
-pub(super) fn with_verdict(cluster: &Cluster, verdict: &Verdict) -> ClusterStatus {
+pub(super) fn with_verdict(cluster: &Cluster, verdict: &Readiness) -> ClusterStatus {
     let mut status = cluster.status.clone().unwrap_or_default();
     let now = Time(Timestamp::now());
     let generation = cluster.metadata.generation;

@@ -10,7 +10,7 @@ mod rejected;
 mod tier;
 mod world;
 
-use headwater_crds::{Cluster, ClusterStatus, Reason, Verdict};
+use headwater_crds::{Cluster, ClusterStatus, Readiness, Reason};
 use serde_json::Value;
 
 use super::build;
@@ -218,7 +218,7 @@ fn resources_that_no_pod_can_have_are_refused() {
 fn what_cannot_be_is_refused_with_the_field_and_the_remedy() {
     let refused = |declared: &Cluster, found: &Found| {
         let verdict = validate(declared, found, &settings()).unwrap_err();
-        assert!(matches!(verdict, Verdict::Stalled { .. }));
+        assert!(matches!(verdict, Readiness::Stalled { .. }));
         (verdict.reason(), verdict.message().to_owned())
     };
     let mut declared = cluster(EVERYTHING);
@@ -318,11 +318,11 @@ fn a_configuration_is_judged_with_the_memory_that_it_will_have() {
 
 #[test]
 fn an_image_that_never_served_is_not_pinned() {
-    let failing = Verdict::Reconciling {
+    let failing = Readiness::Reconciling {
         reason: Reason::ImagePullFailed,
         message: String::new(),
     };
-    let ready = Verdict::Ready {
+    let ready = Readiness::Ready {
         message: String::new(),
     };
     let mut declared = cluster(MINIMAL);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use headwater_crds::{Cluster, Quantity, Reason, ResourcesSpec, Verdict, given_settings};
+use headwater_crds::{Cluster, Quantity, Readiness, Reason, ResourcesSpec, specified_settings};
 use headwater_settings::Form;
 use kube::ResourceExt as _;
 
@@ -71,8 +71,8 @@ impl ValidCluster {
 }
 
 /// Returns the result for a Cluster with `spec.paused` set.
-pub(super) fn paused() -> Verdict {
-    Verdict::Stalled {
+pub(super) fn paused() -> Readiness {
+    Readiness::Stalled {
         reason: Reason::Paused,
         message: "paused: the brokers keep running and no changes are applied; set spec.paused to \
              false to resume"
@@ -85,7 +85,7 @@ pub(super) fn validate(
     cluster: &Cluster,
     found: &Found,
     settings: &Settings,
-) -> Result<ValidCluster, Verdict> {
+) -> Result<ValidCluster, Readiness> {
     let valid = validate_spec(cluster, found, settings)?;
     check_tier_secret(cluster, found, &valid.namespace)?;
     Ok(valid)
@@ -97,8 +97,8 @@ pub(super) fn validate_spec(
     cluster: &Cluster,
     found: &Found,
     settings: &Settings,
-) -> Result<ValidCluster, Verdict> {
-    let invalid = |message: String| Verdict::Stalled {
+) -> Result<ValidCluster, Readiness> {
+    let invalid = |message: String| Readiness::Stalled {
         reason: Reason::InvalidSpec,
         message,
     };
@@ -106,7 +106,7 @@ pub(super) fn validate_spec(
         && !secret.is_usable()
     {
         let name = headwater_crds::internal_secret_name(&cluster.name_any());
-        return Err(Verdict::Stalled {
+        return Err(Readiness::Stalled {
             reason: Reason::NameTaken,
             message: format!(
                 "the Secret {name} has no key secret with 64 hexadecimal digits, so it does not \
@@ -164,7 +164,7 @@ fn runs_without_anti_affinity(cluster: &Cluster, found: &Found, image: &str) -> 
 }
 
 /// A missing or incomplete Secret blocks all changes, but does not affect running brokers.
-fn check_tier_secret(cluster: &Cluster, found: &Found, namespace: &str) -> Result<(), Verdict> {
+fn check_tier_secret(cluster: &Cluster, found: &Found, namespace: &str) -> Result<(), Readiness> {
     let Some(tier) = &cluster.spec.tier else {
         return Ok(());
     };
@@ -199,7 +199,7 @@ fn check_tier_secret(cluster: &Cluster, found: &Found, namespace: &str) -> Resul
             needed.join(" and ")
         ),
     };
-    Err(Verdict::Reconciling {
+    Err(Readiness::Reconciling {
         reason: Reason::TierCredentialsMissing,
         message,
     })
@@ -317,7 +317,7 @@ fn configuration(cluster: &Cluster, namespace: &str, grace_seconds: i64) -> Resu
     if let Some(partitions) = defaults.partitions {
         keys.insert("topics.partitions", partitions.to_string());
     }
-    for (setting, text) in given_settings(&defaults) {
+    for (setting, text) in specified_settings(&defaults) {
         let Some(key) = setting.key else { continue };
         let number = setting.form.parse(&text).map_err(|problem| {
             format!("spec.topicDefaults.{}: `{text}` {problem}", setting.field)

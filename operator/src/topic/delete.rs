@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use headwater_crds::{DeletionPolicy, Reason, TOPIC_FINALIZER, Topic, Verdict};
+use headwater_crds::{DeletionPolicy, Readiness, Reason, TOPIC_FINALIZER, Topic};
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::Api;
@@ -36,7 +36,7 @@ pub(super) async fn delete(
                     "waiting for the cluster to delete the topic: {error}; `headwater k8s \
                      unstick` removes the finalizer and keeps the records"
                 );
-                let verdict = Verdict::Reconciling {
+                let verdict = Readiness::Reconciling {
                     reason: Reason::Deleting,
                     message,
                 };

@@ -53,7 +53,7 @@ pub(super) fn dereference(context: &Context, topic: &Topic) -> Found {
 pub(super) fn rival<'a>(topic: &Topic, all: impl Iterator<Item = &'a Topic>) -> Option<String> {
     let rank = |topic: &Topic| {
         let created = topic.creation_timestamp().map(|time| time.0);
-        (!topic.is_applied(), created, topic.uid())
+        (!topic.is_bound(), created, topic.uid())
     };
     let own = rank(topic);
     let mut others = all

@@ -16,7 +16,7 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::channel::mpsc::UnboundedReceiver;
 use headwater_core::reason::Reason as BrokerReason;
-use headwater_crds::{DeletionPolicy, Reason, TOPIC_FINALIZER, Topic, Verdict};
+use headwater_crds::{DeletionPolicy, Readiness, Reason, TOPIC_FINALIZER, Topic};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt as _;
@@ -101,7 +101,7 @@ async fn tell(topic: &Topic, context: &Context, error: &Error) -> Result<(), Err
         return Ok(());
     };
     let old = topic.status.clone().unwrap_or_default();
-    let new = status::status(&old, &topic, &Verdict::error(error), None, &now());
+    let new = status::status(&old, &topic, &Readiness::error(error), None, &now());
     Ok(apply::status(&api, &topic, topic.status.as_ref(), &new).await?)
 }
 
@@ -149,25 +149,25 @@ async fn reconcile_once(seen: &Topic, context: &Context) -> Result<Action, Error
     };
     let new = status::status(&old, topic, &verdict, facts.as_ref(), &now());
     apply::status(&api, topic, topic.status.as_ref(), &new).await?;
-    if let Verdict::Stalled { reason, message } = &verdict
+    if let Readiness::Stalled { reason, message } = &verdict
         && headwater_crds::ready_reason(&old.conditions) != Some(reason.as_str())
     {
         events::warning(context, topic, reason.as_str(), message.clone()).await;
     }
     Ok(match verdict {
         // The conflicting resource may be deleted without triggering an event here.
-        Verdict::Reconciling { .. }
-        | Verdict::Stalled {
+        Readiness::Reconciling { .. }
+        | Readiness::Stalled {
             reason: Reason::Conflict,
             ..
         } => Action::requeue(RETRY_AFTER),
         // A full disk or an exceeded limit may clear without triggering an event.
-        Verdict::Stalled {
+        Readiness::Stalled {
             reason: Reason::Refused,
             ..
         } => Action::requeue(REFUSED_RETRY_AFTER),
         // Changes to the resource, its Cluster or the topic trigger a reconciliation.
-        Verdict::Ready { .. } | Verdict::Stalled { .. } => Action::await_change(),
+        Readiness::Ready { .. } | Readiness::Stalled { .. } => Action::await_change(),
     })
 }
 
@@ -262,18 +262,18 @@ async fn converge(
 }
 
 /// Converts a broker error to the resource's conditions.
-fn failed(error: &BrokerError) -> Verdict {
+fn failed(error: &BrokerError) -> Readiness {
     match error {
         // Validation has confirmed that the Cluster resource has enough brokers.
-        _ if error.is(BrokerReason::NotEnoughBrokers) => Verdict::Reconciling {
+        _ if error.is(BrokerReason::NotEnoughBrokers) => Readiness::Reconciling {
             reason: Reason::ClusterNotReady,
             message: "waiting for more brokers to join the cluster".to_owned(),
         },
-        BrokerError::Unreachable(_) | BrokerError::Stale(_) => Verdict::Reconciling {
+        BrokerError::Unreachable(_) | BrokerError::Stale(_) => Readiness::Reconciling {
             reason: Reason::ClusterNotReady,
             message: error.to_string(),
         },
-        BrokerError::Refused { reason, message } => Verdict::Stalled {
+        BrokerError::Refused { reason, message } => Readiness::Stalled {
             reason: match reason.as_str() {
                 "PARTITIONS_SHRINK" => Reason::PartitionsCannotShrink,
                 _ => Reason::Refused,

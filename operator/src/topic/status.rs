@@ -1,7 +1,7 @@
 //! Pure functions that compute a Topic's status. It has no fields that change with traffic.
 
 use headwater_crds::{
-    EffectiveTopic, ProblemPartition, Reason, ReplicationPlan, Topic, TopicStatus, Verdict,
+    EffectiveTopic, ProblemPartition, Readiness, Reason, ReplicationPlan, Topic, TopicStatus,
     ready_reason, set_conditions,
 };
 use headwater_proto::v1;
@@ -45,7 +45,7 @@ pub(super) fn partitions(count: usize) -> String {
 }
 
 /// Determines the conditions of a topic whose spec has been applied.
-pub(super) fn verdict(facts: &Facts) -> Verdict {
+pub(super) fn verdict(facts: &Facts) -> Readiness {
     let bad = facts.partitions.iter().filter_map(problem).count();
     let all = facts.partitions.len();
     if let Some(ReplicationPlan {
@@ -55,7 +55,7 @@ pub(super) fn verdict(facts: &Facts) -> Verdict {
         ..
     }) = facts.plan
     {
-        return Verdict::Reconciling {
+        return Readiness::Reconciling {
             reason: Reason::Replicating,
             message: format!(
                 "changing the replication factor from {from} to {to}, see status.plan and \
@@ -64,7 +64,7 @@ pub(super) fn verdict(facts: &Facts) -> Verdict {
         };
     }
     if bad == 0 && facts.is_deferred {
-        return Verdict::Reconciling {
+        return Readiness::Reconciling {
             reason: Reason::Replicating,
             message: "spec.minInSyncReplicas will be applied once each partition has that many \
                  in-sync replicas"
@@ -78,7 +78,7 @@ pub(super) fn verdict(facts: &Facts) -> Verdict {
                 plan.to
             )
         });
-        return Verdict::Ready {
+        return Readiness::Ready {
             message: format!(
                 "{}, all in sync{}",
                 partitions(all),
@@ -86,7 +86,7 @@ pub(super) fn verdict(facts: &Facts) -> Verdict {
             ),
         };
     }
-    Verdict::Reconciling {
+    Readiness::Reconciling {
         reason: Reason::PartitionsNotInSync,
         message: format!(
             "{bad} of {} not in sync, see status.problemPartitions",
@@ -100,7 +100,7 @@ pub(super) fn verdict(facts: &Facts) -> Verdict {
 pub(super) fn status(
     old: &TopicStatus,
     topic: &Topic,
-    verdict: &Verdict,
+    verdict: &Readiness,
     facts: Option<&Facts>,
     now: &Time,
 ) -> TopicStatus {

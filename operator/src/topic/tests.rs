@@ -8,7 +8,7 @@ mod stale;
 use std::sync::Arc;
 
 use headwater_core::names::RESERVED_PREFIX;
-use headwater_crds::{Cluster, Reason, Topic, TopicStatus, Verdict};
+use headwater_crds::{Cluster, Readiness, Reason, Topic, TopicStatus};
 use headwater_proto::v1;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
@@ -51,7 +51,7 @@ fn valid(spec: &str) -> ValidTopic {
     validate(&topic(spec), &found()).unwrap()
 }
 
-fn refusal(spec: &str, found: &Found) -> Verdict {
+fn refusal(spec: &str, found: &Found) -> Readiness {
     let Refusal(verdict) = validate(&topic(spec), found).unwrap_err();
     verdict
 }
@@ -416,7 +416,7 @@ fn what_another_operator_has_said_is_left_alone() {
     let said = |reason| {
         let mut status = TopicStatus::default();
         let message = String::new();
-        let verdict = Verdict::Stalled { reason, message };
+        let verdict = Readiness::Stalled { reason, message };
         let now = Time(Timestamp::UNIX_EPOCH);
         headwater_crds::set_conditions(&mut status.conditions, &verdict, None, &now);
         status::is_of_another_operator(&status)

@@ -2,7 +2,7 @@
 
 use headwater_core::limits::REPLICATION_FACTOR_DEFAULT;
 use headwater_core::names::TopicName;
-use headwater_crds::{Reason, Topic, Verdict, given_settings};
+use headwater_crds::{Readiness, Reason, Topic, specified_settings};
 use headwater_proto::v1;
 
 use super::dereference::Found;
@@ -30,14 +30,14 @@ pub(super) struct ValidTopic {
 
 /// The reason that a Topic cannot be applied.
 #[derive(Debug, PartialEq)]
-pub(super) struct Refusal(pub(super) Verdict);
+pub(super) struct Refusal(pub(super) Readiness);
 
 fn stalled(reason: Reason, message: String) -> Refusal {
-    Refusal(Verdict::Stalled { reason, message })
+    Refusal(Readiness::Stalled { reason, message })
 }
 
 fn waits(reason: Reason, message: String) -> Refusal {
-    Refusal(Verdict::Reconciling { reason, message })
+    Refusal(Readiness::Reconciling { reason, message })
 }
 
 /// Validates a Topic against the objects that it refers to.
@@ -45,7 +45,7 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
     let spec = &topic.spec;
     let (cluster_namespace, cluster_name) = topic.cluster();
     let own = topic.metadata.namespace.as_deref().unwrap_or_default();
-    let another = match topic.is_applied() {
+    let another = match topic.is_bound() {
         true => "declare a new Topic with another",
         false => "set another",
     };
@@ -66,7 +66,7 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
             return Err(stalled(Reason::ClusterNotOperated, message));
         }
     };
-    if !cluster.spec.takes_topics_of(own, cluster_namespace) {
+    if !cluster.spec.allows_topics_from(own, cluster_namespace) {
         let message = format!(
             "Cluster {cluster_name} does not accept Topics from namespace {own}; add it to \
              spec.topicNamespaces of the Cluster"
@@ -126,7 +126,7 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
 /// Converts the settings to their wire form. The cluster validates their ranges.
 fn config(topic: &Topic) -> Result<v1::TopicConfig, String> {
     let mut config = v1::TopicConfig::default();
-    for (setting, text) in given_settings(&topic.spec) {
+    for (setting, text) in specified_settings(&topic.spec) {
         let number = setting.form.parse(&text);
         let set = number.and_then(|number| config.set(setting, number));
         set.map_err(|problem| format!("spec.{}: `{text}` {problem}", setting.field))?;

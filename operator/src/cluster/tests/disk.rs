@@ -1,6 +1,6 @@
 //! Tests of claims and volumes against the size and class in the spec.
 
-use headwater_crds::{Cluster, Reason, Verdict};
+use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use serde_json::{Value, json};
 
@@ -35,7 +35,11 @@ fn sized(size: &str) -> Cluster {
 
 /// Reconciles the disk once after the desired size changed from `before` to `size`. Returns the
 /// writes, and the result for an otherwise ready Cluster.
-async fn resized(claim: PersistentVolumeClaim, before: &str, size: &str) -> (Vec<Value>, Verdict) {
+async fn resized(
+    claim: PersistentVolumeClaim,
+    before: &str,
+    size: &str,
+) -> (Vec<Value>, Readiness) {
     let (context, log) = context(vec![(CLAIM.to_owned(), json!(claim))]);
     let earlier = sized(before);
     let found = Found {
@@ -48,7 +52,7 @@ async fn resized(claim: PersistentVolumeClaim, before: &str, size: &str) -> (Vec
     };
     let disk = disk::resize(&context, &sized(size), &found).await.unwrap();
     let asked = log.writes().into_iter().map(|(_, _, body)| body);
-    let serves = Verdict::Ready {
+    let serves = Readiness::Ready {
         message: "serves".to_owned(),
     };
     (asked.collect(), disk.judge(serves))
@@ -96,7 +100,7 @@ async fn a_growth_that_does_not_come_about_is_taken_back() {
         let (writes, verdict) = resized(claim("20Ti", "200Gi"), "20Ti", size).await;
         let storage = &writes[0]["spec"]["resources"]["requests"]["storage"];
         assert_eq!((writes.len(), storage), (1, &json!(asked)));
-        let ready = matches!(verdict, Verdict::Ready { .. });
+        let ready = matches!(verdict, Readiness::Ready { .. });
         assert_eq!(ready, size == "200Gi", "{verdict:?}");
     }
     let (writes, verdict) = resized(claim("214748364801", "200Gi"), "200Gi", "200Gi").await;
@@ -107,7 +111,7 @@ async fn a_growth_that_does_not_come_about_is_taken_back() {
 async fn a_volume_that_is_larger_than_asked_stays_and_holds_up_nothing() {
     let (writes, verdict) = resized(claim("2Gi", "2Gi"), "2Gi", "1Gi").await;
     assert!(writes.is_empty(), "{writes:?}");
-    assert!(matches!(verdict, Verdict::Ready { .. }));
+    assert!(matches!(verdict, Readiness::Ready { .. }));
     let message = "serves; claim data-demo-0 keeps its 2Gi because volumes cannot shrink";
     assert_eq!(verdict.message(), message);
 }
@@ -133,7 +137,7 @@ async fn a_growth_that_the_driver_has_given_up_is_for_a_person() {
     let (writes, verdict) = resized(given_up, "20Ti", "20Ti").await;
     assert!(writes.is_empty(), "{writes:?}");
     assert_eq!(verdict.reason(), Reason::ClaimNotResizable);
-    assert!(matches!(verdict, Verdict::Stalled { .. }));
+    assert!(matches!(verdict, Readiness::Stalled { .. }));
     for words in ["over quota", "set spec.storage.size back to 200Gi"] {
         assert!(verdict.message().contains(words), "{}", verdict.message());
     }

@@ -1,6 +1,6 @@
 //! Tests of the conditions derived from pod states.
 
-use headwater_crds::{Reason, Verdict};
+use headwater_crds::{Readiness, Reason};
 use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse};
 use serde_json::{Value, json};
 
@@ -31,7 +31,7 @@ fn container(state: Value, last: Value) -> Value {
 fn check(found: &Slot, reason: Reason, words: &[&str]) {
     let verdict = obstacle(found).unwrap();
     assert!(
-        matches!(verdict, Verdict::Reconciling { .. }),
+        matches!(verdict, Readiness::Reconciling { .. }),
         "the problem may be transient: {verdict:?}"
     );
     assert_eq!(verdict.reason(), reason);

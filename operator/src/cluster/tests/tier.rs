@@ -1,6 +1,6 @@
 //! Tests of `spec.tier` and the broker configuration derived from it.
 
-use headwater_crds::{Cluster, ClusterStatus, Reason, Verdict};
+use headwater_crds::{Cluster, ClusterStatus, Readiness, Reason};
 
 use super::{MINIMAL, build, cluster, found, settings, valid};
 use crate::cluster::dereference::Found;
@@ -50,7 +50,7 @@ fn credentials_of_the_cloud_need_an_address_and_no_secret() {
 #[test]
 fn a_secret_that_is_not_there_is_waited_for_with_the_command_that_makes_it() {
     let verdict = validate(&with_tier(S3), &Found::default(), &settings()).unwrap_err();
-    assert!(matches!(verdict, Verdict::Reconciling { .. }));
+    assert!(matches!(verdict, Readiness::Reconciling { .. }));
     assert_eq!(verdict.reason(), Reason::TierCredentialsMissing);
     let message = verdict.message();
     for words in [
@@ -141,7 +141,7 @@ fn a_tier_that_no_storage_has_answered_for_is_corrected_and_one_in_use_stays() {
     ] {
         let verdict = judge(declared, in_use).unwrap_err();
         assert_eq!(verdict.reason(), Reason::InvalidSpec);
-        assert!(matches!(verdict, Verdict::Stalled { .. }));
+        assert!(matches!(verdict, Readiness::Stalled { .. }));
         for part in words.into_iter().chain(["are in s3://logs,"]) {
             assert!(
                 verdict.message().contains(part),

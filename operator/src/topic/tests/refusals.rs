@@ -1,6 +1,6 @@
 //! Tests of converting broker errors to conditions.
 
-use headwater_crds::{Reason, Verdict};
+use headwater_crds::{Readiness, Reason};
 
 use crate::brokers::BrokerError;
 use crate::topic::failed;
@@ -10,13 +10,13 @@ fn what_may_pass_is_tried_again_and_what_may_not_waits_for_a_person() {
     let gone = failed(&BrokerError::Unreachable("no answer".to_owned()));
     assert!(matches!(
         gone,
-        Verdict::Reconciling {
+        Readiness::Reconciling {
             reason: Reason::ClusterNotReady,
             ..
         }
     ));
     let stale = failed(&BrokerError::Stale("revision 4".to_owned()));
-    assert!(matches!(stale, Verdict::Reconciling { .. }));
+    assert!(matches!(stale, Readiness::Reconciling { .. }));
     let refused = |reason: &str| {
         failed(&BrokerError::Refused {
             reason: reason.to_owned(),
@@ -27,6 +27,6 @@ fn what_may_pass_is_tried_again_and_what_may_not_waits_for_a_person() {
     assert_eq!(shrink, Reason::PartitionsCannotShrink);
     let verdict = refused("INVALID_CONFIG");
     assert!(
-        matches!(&verdict, Verdict::Stalled { reason: Reason::Refused, message } if message == "no")
+        matches!(&verdict, Readiness::Stalled { reason: Reason::Refused, message } if message == "no")
     );
 }

@@ -209,7 +209,7 @@ impl ClusterView {
             placement: status
                 .findings
                 .into_iter()
-                .filter(Finding::is_about_placement)
+                .filter(Finding::is_placement_finding)
                 .collect(),
             health_unknown: None,
             namespace,
