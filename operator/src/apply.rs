@@ -19,20 +19,24 @@ use headwater_crds::{FIELD_MANAGER, Quantity};
 const APPLIED_ANNOTATION: &str = "headwater.dev/applied";
 
 /// Result of [`ensure`].
-pub(crate) enum Ensured {
+pub(crate) enum ApplyOutcome {
     /// The object is in the desired state.
-    Is(Box<DynamicObject>),
+    Applied(Box<DynamicObject>),
     /// An object with that name has a different owner.
-    Taken { kind: String, name: String },
+    NameTaken { kind: String, name: String },
     /// The object belongs to a deleted owner with the same name, and Kubernetes is about to
     /// garbage-collect it.
-    Leaving { kind: String, name: String },
+    PendingDeletion { kind: String, name: String },
 }
 
 /// Applies a child resource. The operator owns the fields in `child` and leaves all others
 /// unchanged. Reads first, so that an up-to-date child costs no write and another owner's object is
 /// never taken over.
-pub(crate) async fn ensure<K>(client: &Client, owner: &K, child: &Value) -> kube::Result<Ensured>
+pub(crate) async fn ensure<K>(
+    client: &Client,
+    owner: &K,
+    child: &Value,
+) -> kube::Result<ApplyOutcome>
 where
     K: Resource<DynamicType = ()>,
 {
@@ -47,7 +51,12 @@ where
     write(client, owner, child, true).await.map(drop)
 }
 
-async fn write<K>(client: &Client, owner: &K, child: &Value, dry_run: bool) -> kube::Result<Ensured>
+async fn write<K>(
+    client: &Client,
+    owner: &K,
+    child: &Value,
+    dry_run: bool,
+) -> kube::Result<ApplyOutcome>
 where
     K: Resource<DynamicType = ()>,
 {
@@ -56,15 +65,17 @@ where
     child["metadata"]["annotations"][APPLIED_ANNOTATION] = json!(digest);
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let (kind, name) = (text(&child["kind"]), text(&child["metadata"]["name"]));
-    let api = dynamic(client, &child)?;
-    if let Some(is) = api.get_opt(&name).await? {
-        match whose(&is, owner) {
-            Whose::Ours if is_within(&child, &serde_json::to_value(&is).unwrap_or_default()) => {
-                return Ok(Ensured::Is(Box::new(is)));
+    let api = dynamic_api(client, &child)?;
+    if let Some(existing) = api.get_opt(&name).await? {
+        match ownership(&existing, owner) {
+            Ownership::Ours
+                if is_subset(&child, &serde_json::to_value(&existing).unwrap_or_default()) =>
+            {
+                return Ok(ApplyOutcome::Applied(Box::new(existing)));
             }
-            Whose::Ours => {}
-            Whose::Former => return Ok(Ensured::Leaving { kind, name }),
-            Whose::Others => return Ok(Ensured::Taken { kind, name }),
+            Ownership::Ours => {}
+            Ownership::FormerOwner => return Ok(ApplyOutcome::PendingDeletion { kind, name }),
+            Ownership::Foreign => return Ok(ApplyOutcome::NameTaken { kind, name }),
         }
     }
     let parameters = PatchParams {
@@ -73,11 +84,11 @@ where
         ..PatchParams::apply(FIELD_MANAGER).force()
     };
     let applied = api.patch(&name, &parameters, &Patch::Apply(&child)).await?;
-    Ok(Ensured::Is(Box::new(applied)))
+    Ok(ApplyOutcome::Applied(Box::new(applied)))
 }
 
 /// Returns the API for a child, based on its `apiVersion`, kind and namespace.
-fn dynamic(client: &Client, child: &Value) -> kube::Result<Api<DynamicObject>> {
+fn dynamic_api(client: &Client, child: &Value) -> kube::Result<Api<DynamicObject>> {
     let types: TypeMeta = serde_json::from_value(json!({
         "apiVersion": child["apiVersion"], "kind": child["kind"],
     }))
@@ -90,51 +101,57 @@ fn dynamic(client: &Client, child: &Value) -> kube::Result<Api<DynamicObject>> {
 }
 
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Whose {
+pub(crate) enum Ownership {
     /// Owned by this owner, or an orphan that the operator created and whose owner was deleted.
     Ours,
     /// Owned by an earlier owner of the same kind and name.
-    Former,
+    FormerOwner,
     /// Any other object.
-    Others,
+    Foreign,
 }
 
 /// Classifies the ownership of `object` relative to `owner`.
-pub(crate) fn whose<K: Resource<DynamicType = ()>>(
+pub(crate) fn ownership<K: Resource<DynamicType = ()>>(
     object: &impl kube::ResourceExt,
     owner: &K,
-) -> Whose {
+) -> Ownership {
     let references = object.owner_references();
     let controller = references
         .iter()
         .find(|reference| reference.controller == Some(true));
     let managed = object.labels().get("app.kubernetes.io/managed-by");
     match controller {
-        Some(reference) if Some(&reference.uid) == owner.meta().uid.as_ref() => Whose::Ours,
+        Some(reference) if Some(&reference.uid) == owner.meta().uid.as_ref() => Ownership::Ours,
         Some(reference)
             if reference.kind == K::kind(&())
                 && Some(&reference.name) == owner.meta().name.as_ref() =>
         {
-            Whose::Former
+            Ownership::FormerOwner
         }
-        None if managed.is_some_and(|by| by == FIELD_MANAGER) => Whose::Ours,
-        _ => Whose::Others,
+        None if managed.is_some_and(|by| by == FIELD_MANAGER) => Ownership::Ours,
+        _ => Ownership::Foreign,
     }
 }
 
 /// Returns whether every field of the desired value is present and equal in the actual one. Allows
 /// for the API server normalising quantities and omitting empty values.
-fn is_within(shall: &Value, is: &Value) -> bool {
-    match (shall, is) {
-        (Value::Object(shall), Value::Object(is)) => shall.iter().all(|(key, value)| {
-            let is = is.get(key);
-            is.map_or_else(|| is_empty(value), |is| is_within(value, is))
+fn is_subset(desired: &Value, actual: &Value) -> bool {
+    match (desired, actual) {
+        (Value::Object(desired), Value::Object(actual)) => desired.iter().all(|(key, value)| {
+            let actual = actual.get(key);
+            actual.map_or_else(|| is_empty(value), |actual| is_subset(value, actual))
         }),
-        (Value::Array(shall), Value::Array(is)) => {
-            shall.len() == is.len() && shall.iter().zip(is).all(|(shall, is)| is_within(shall, is))
+        (Value::Array(desired), Value::Array(actual)) => {
+            desired.len() == actual.len()
+                && desired
+                    .iter()
+                    .zip(actual)
+                    .all(|(desired, actual)| is_subset(desired, actual))
         }
-        (Value::String(shall), Value::String(is)) => shall == is || is_same_amount(shall, is),
-        (shall, is) => shall == is,
+        (Value::String(desired), Value::String(actual)) => {
+            desired == actual || is_same_amount(desired, actual)
+        }
+        (desired, actual) => desired == actual,
     }
 }
 
@@ -150,7 +167,7 @@ pub(crate) fn is_same_amount(one: &str, other: &str) -> bool {
 }
 
 /// Replaces the status of a resource if it has changed.
-pub(crate) async fn status<K, S>(
+pub(crate) async fn update_status<K, S>(
     api: &Api<K>,
     object: &K,
     old: Option<&S>,
@@ -163,7 +180,7 @@ where
     if old == Some(new) {
         return Ok(());
     }
-    let whole = json!({
+    let patch = json!({
         "apiVersion": K::api_version(&()),
         "kind": K::kind(&()),
         // The UID prevents writing the status of another object with the same name.
@@ -171,19 +188,19 @@ where
         "status": new,
     });
     let parameters = PatchParams::apply(FIELD_MANAGER).force();
-    api.patch_status(&object.name_any(), &parameters, &Patch::Apply(whole))
+    api.patch_status(&object.name_any(), &parameters, &Patch::Apply(patch))
         .await?;
     Ok(())
 }
 
 /// Re-reads a resource, returning `None` if it was deleted or replaced. Irreversible decisions must
 /// use this, because the cached copy may lack the last status update or may have been deleted.
-pub(crate) async fn present<K>(api: &Api<K>, seen: &K) -> kube::Result<Option<K>>
+pub(crate) async fn get_latest<K>(api: &Api<K>, cached: &K) -> kube::Result<Option<K>>
 where
     K: Resource<DynamicType = ()> + Clone + DeserializeOwned + std::fmt::Debug,
 {
-    let now = api.get_opt(&seen.name_any()).await?;
-    Ok(now.filter(|now| now.uid() == seen.uid()))
+    let latest = api.get_opt(&cached.name_any()).await?;
+    Ok(latest.filter(|latest| latest.uid() == cached.uid()))
 }
 
 pub(crate) fn has_finalizer<K: Resource>(object: &K, finalizer: &str) -> bool {
@@ -192,7 +209,7 @@ pub(crate) fn has_finalizer<K: Resource>(object: &K, finalizer: &str) -> bool {
 }
 
 /// Treats a 404 as success.
-pub(crate) fn or_gone<T>(result: kube::Result<T>) -> kube::Result<()> {
+pub(crate) fn ignore_not_found<T>(result: kube::Result<T>) -> kube::Result<()> {
     match result {
         Ok(_) => Ok(()),
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
@@ -201,7 +218,7 @@ pub(crate) fn or_gone<T>(result: kube::Result<T>) -> kube::Result<()> {
 }
 
 /// Returns a precondition that matches only this object, not another with the same name.
-pub(crate) fn uid_of<K: Resource>(object: &K) -> kube::api::Preconditions {
+pub(crate) fn uid_precondition<K: Resource>(object: &K) -> kube::api::Preconditions {
     kube::api::Preconditions {
         uid: object.meta().uid.clone(),
         resource_version: None,
@@ -230,16 +247,16 @@ pub(crate) async fn evict(
             ..DeleteOptions::default()
         }),
     };
-    let answer: Value = pods
+    let response: Value = pods
         .create_subresource("eviction", pod, &PostParams::default(), &eviction)
         .await?;
-    tracing::debug!(pod, uid, %answer, "evicted");
+    tracing::debug!(pod, uid, %response, "evicted");
     Ok(())
 }
 
 /// Adds or removes a finalizer. A missing object is not an error. Fails with a conflict if the
 /// resource has changed since it was read.
-pub(crate) async fn finalizer<K>(
+pub(crate) async fn set_finalizer<K>(
     api: &Api<K>,
     object: &K,
     finalizer: &str,
@@ -262,7 +279,7 @@ where
         "resourceVersion": object.resource_version(),
     }});
     let (name, parameters) = (object.name_any(), PatchParams::default());
-    or_gone(api.patch(&name, &parameters, &Patch::Merge(patch)).await)
+    ignore_not_found(api.patch(&name, &parameters, &Patch::Merge(patch)).await)
 }
 
 #[cfg(test)]
@@ -270,30 +287,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_child_is_as_it_shall_be_if_nothing_that_we_said_is_different() {
-        let shall = json!({"spec": {"ports": [{"name": "grpc", "port": 7650}]}});
-        let mut is = json!({
+    fn a_child_is_up_to_date_if_all_applied_fields_match() {
+        let desired = json!({"spec": {"ports": [{"name": "grpc", "port": 7650}]}});
+        let mut actual = json!({
             "spec": {"ports": [{"name": "grpc", "port": 7650, "nodePort": 1}], "type": "ClusterIP"},
             "status": {},
         });
-        assert!(is_within(&shall, &is));
-        is["spec"]["ports"][0]["port"] = json!(1);
-        assert!(!is_within(&shall, &is));
-        is["spec"]["ports"] = json!([]);
-        assert!(!is_within(&shall, &is));
-        let asked = json!({"limits": {"cpu": "0.5", "memory": "1024Mi"}, "tolerations": []});
-        assert!(is_within(
-            &asked,
+        assert!(is_subset(&desired, &actual));
+        actual["spec"]["ports"][0]["port"] = json!(1);
+        assert!(!is_subset(&desired, &actual));
+        actual["spec"]["ports"] = json!([]);
+        assert!(!is_subset(&desired, &actual));
+        let requested = json!({"limits": {"cpu": "0.5", "memory": "1024Mi"}, "tolerations": []});
+        assert!(is_subset(
+            &requested,
             &json!({"limits": {"cpu": "500m", "memory": "1Gi"}})
         ));
-        assert!(!is_within(
-            &asked,
+        assert!(!is_subset(
+            &requested,
             &json!({"limits": {"cpu": "500m", "memory": "2Gi"}})
         ));
     }
 
     #[test]
-    fn an_object_of_the_same_name_is_ours_or_somebody_elses() {
+    fn ownership_follows_owner_references_and_labels() {
         let cluster: headwater_crds::Cluster = serde_json::from_value(json!({
             "metadata": {"name": "demo", "uid": "1"}, "spec": {"storage": {"size": "1Gi"}},
         }))
@@ -301,7 +318,7 @@ mod tests {
         let check = |metadata: Value, expected| {
             let object: DynamicObject =
                 serde_json::from_value(json!({"metadata": metadata})).unwrap();
-            assert_eq!(whose(&object, &cluster), expected, "{metadata}");
+            assert_eq!(ownership(&object, &cluster), expected, "{metadata}");
         };
         let owned = |kind: &str, uid: &str| {
             json!({"ownerReferences": [{
@@ -309,17 +326,17 @@ mod tests {
                 "controller": true,
             }]})
         };
-        check(owned("Cluster", "1"), Whose::Ours);
-        check(owned("Cluster", "0"), Whose::Former);
-        check(owned("Deployment", "0"), Whose::Others);
+        check(owned("Cluster", "1"), Ownership::Ours);
+        check(owned("Cluster", "0"), Ownership::FormerOwner);
+        check(owned("Deployment", "0"), Ownership::Foreign);
         check(
             json!({"labels": {"app.kubernetes.io/managed-by": FIELD_MANAGER}}),
-            Whose::Ours,
+            Ownership::Ours,
         );
         check(
             json!({"labels": {"app.kubernetes.io/managed-by": "Helm"}}),
-            Whose::Others,
+            Ownership::Foreign,
         );
-        check(json!({}), Whose::Others);
+        check(json!({}), Ownership::Foreign);
     }
 }

@@ -88,7 +88,7 @@ impl Args {
     pub fn identity(&self) -> String {
         self.identity
             .clone()
-            .unwrap_or_else(crate::lease::own_identity)
+            .unwrap_or_else(crate::lease::default_identity)
     }
 
     /// Returns the namespaces whose Clusters are managed.
@@ -112,15 +112,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_definition_of_the_command_line_is_sound() {
+    fn the_command_line_definition_is_valid() {
         use clap::CommandFactory as _;
         Args::command().debug_assert();
     }
 
     #[test]
-    fn clusters_are_those_of_the_own_namespace_unless_others_are_named() {
-        let own = Args::parse_from(["headwater-operator", "--namespace", "a"]);
-        assert_eq!(own.cluster_namespaces(), ["a"]);
+    fn cluster_namespaces_default_to_the_operator_namespace() {
+        let default_args = Args::parse_from(["headwater-operator", "--namespace", "a"]);
+        assert_eq!(default_args.cluster_namespaces(), ["a"]);
         let named = [
             "headwater-operator",
             "--namespace",
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_that_is_no_log_level_is_refused() {
+    fn an_unknown_log_level_is_rejected() {
         for good in [
             "info",
             "WARN",

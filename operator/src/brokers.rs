@@ -35,7 +35,7 @@ const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum number of cached connections.
 const CHANNELS_MAX: usize = 256;
 /// Maximum response size. The metadata of 10,000 partitions is under 1 MiB.
-const ANSWER_BYTES_MAX: usize = 64 << 20;
+const RESPONSE_BYTES_MAX: usize = 64 << 20;
 /// Port of the client listener.
 const CLIENT_PORT: u16 = 7650;
 
@@ -50,7 +50,7 @@ pub struct BrokerEndpoint {
 
 impl BrokerEndpoint {
     /// Returns the `ip:port` of the same broker's client listener.
-    fn for_clients(&self) -> String {
+    fn client_address(&self) -> String {
         let (host, _) = self.address.rsplit_once(':').unwrap_or((&self.address, ""));
         format!("{host}:{CLIENT_PORT}")
     }
@@ -67,7 +67,7 @@ pub enum BrokerError {
     Stale(String),
     /// The broker rejected the request. Not retriable.
     #[error("{message}")]
-    Refused {
+    Rejected {
         /// The stable reason, such as `INVALID_CONFIG`.
         reason: String,
         /// The broker's error message.
@@ -78,7 +78,7 @@ pub enum BrokerError {
 impl BrokerError {
     /// Returns whether this is a rejection with the given reason.
     pub(crate) fn is(&self, expected: Reason) -> bool {
-        matches!(self, BrokerError::Refused { reason, .. } if reason == expected.name())
+        matches!(self, BrokerError::Rejected { reason, .. } if reason == expected.name())
     }
 }
 
@@ -96,7 +96,7 @@ impl From<Status> for BrokerError {
             | Code::ResourceExhausted
             | Code::PermissionDenied
             | Code::Unauthenticated
-            | Code::Unimplemented => BrokerError::Refused { reason, message },
+            | Code::Unimplemented => BrokerError::Rejected { reason, message },
             Code::Aborted => BrokerError::Stale(message),
             _ => BrokerError::Unreachable(message),
         }
@@ -106,66 +106,92 @@ impl From<Status> for BrokerError {
 /// The calls that the operator makes to brokers. Every call has a deadline.
 pub trait Brokers: Send + Sync + 'static {
     /// Returns a broker's identity and state.
-    fn describe(&self, at: &BrokerEndpoint) -> Answer<internal::GetBrokerResponse>;
+    fn describe(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<internal::GetBrokerResponse>;
     /// Forms a cluster and returns the broker's id.
-    fn form(&self, at: &BrokerEndpoint, cluster: Uuid, storage: String) -> Answer<i32>;
+    fn form(
+        &self,
+        endpoint: &BrokerEndpoint,
+        cluster: Uuid,
+        storage: String,
+    ) -> ResponseFuture<i32>;
     /// Makes an unformed broker join a cluster.
-    fn join(&self, at: &BrokerEndpoint, request: internal::JoinClusterRequest) -> Answer<()>;
+    fn join(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: internal::JoinClusterRequest,
+    ) -> ResponseFuture<()>;
     /// Returns the cluster's members according to the quorum.
-    fn members(&self, at: &BrokerEndpoint) -> Answer<internal::GetMembersResponse>;
+    fn members(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<internal::GetMembersResponse>;
     /// Requests a membership change from the quorum.
-    fn change_members(&self, at: &BrokerEndpoint, change: Change) -> Answer<()>;
+    fn change_members(&self, endpoint: &BrokerEndpoint, change: Change) -> ResponseFuture<()>;
     /// Validates a configuration file and returns its problems, or none if it is valid.
-    fn check_configuration(&self, at: &BrokerEndpoint, yaml: String) -> Answer<Vec<String>>;
+    fn check_configuration(
+        &self,
+        endpoint: &BrokerEndpoint,
+        yaml: String,
+    ) -> ResponseFuture<Vec<String>>;
     /// Gets a topic by its full name, if it exists.
-    fn topic(&self, at: &BrokerEndpoint, name: String) -> Answer<Option<v1::Topic>>;
-    fn create_topic(&self, at: &BrokerEndpoint, topic: v1::Topic) -> Answer<v1::Topic>;
+    fn topic(&self, endpoint: &BrokerEndpoint, name: String) -> ResponseFuture<Option<v1::Topic>>;
+    fn create_topic(
+        &self,
+        endpoint: &BrokerEndpoint,
+        topic: v1::Topic,
+    ) -> ResponseFuture<v1::Topic>;
     /// Updates the fields in `paths` if the topic still has the given revision.
     fn update_topic(
         &self,
-        at: &BrokerEndpoint,
+        endpoint: &BrokerEndpoint,
         topic: v1::Topic,
         paths: Vec<String>,
-    ) -> Answer<v1::Topic>;
+    ) -> ResponseFuture<v1::Topic>;
     /// Dry run of `update_topic`. Returns the topic as it would be after the update.
-    fn try_update_topic(
+    fn dry_run_update_topic(
         &self,
-        at: &BrokerEndpoint,
+        endpoint: &BrokerEndpoint,
         topic: v1::Topic,
         paths: Vec<String>,
-    ) -> Answer<v1::Topic>;
+    ) -> ResponseFuture<v1::Topic>;
     /// Deletes the named topic if it has the given id. Returns whether it existed.
-    fn delete_topic(&self, at: &BrokerEndpoint, name: String, topic_id: String) -> Answer<bool>;
-    fn partitions(&self, at: &BrokerEndpoint, topic: String) -> Answer<Vec<v1::Partition>>;
+    fn delete_topic(
+        &self,
+        endpoint: &BrokerEndpoint,
+        name: String,
+        topic_id: String,
+    ) -> ResponseFuture<bool>;
+    fn partitions(
+        &self,
+        endpoint: &BrokerEndpoint,
+        topic: String,
+    ) -> ResponseFuture<Vec<v1::Partition>>;
     /// Returns the broker's health findings.
-    fn findings(&self, at: &BrokerEndpoint) -> Answer<Vec<v1::Finding>>;
+    fn findings(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<Vec<v1::Finding>>;
     /// Returns the broker's `tier.url` if it has reached its object store, which may then hold
     /// records. Uses the client listener, because the internal one does not serve this call. The
     /// default implementation reports no tier.
-    fn tier(&self, _at: &BrokerEndpoint) -> Answer<Option<String>> {
+    fn tier(&self, _endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
         async { Ok(None) }.boxed()
     }
     /// Streams the current metadata and every later change, until the connection closes.
     fn watch_metadata(
         &self,
-        at: &BrokerEndpoint,
+        endpoint: &BrokerEndpoint,
     ) -> BoxStream<'static, Result<v1::Metadata, BrokerError>>;
 }
 
 /// The future returned by a call to a broker.
-pub type Answer<T> = BoxFuture<'static, Result<T, BrokerError>>;
+pub type ResponseFuture<T> = BoxFuture<'static, Result<T, BrokerError>>;
 
 /// The gRPC implementation of [`Brokers`]. Connects lazily and caches connections.
 #[derive(Default)]
-pub struct Tonic {
+pub struct GrpcBrokers {
     channels: Mutex<HashMap<String, Channel>>,
 }
 
 /// Adds the cluster's secret to every request.
 #[derive(Clone)]
-struct ShowSecret(MetadataValue<Ascii>);
+struct AuthInterceptor(MetadataValue<Ascii>);
 
-impl Interceptor for ShowSecret {
+impl Interceptor for AuthInterceptor {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         let metadata = request.metadata_mut();
         metadata.insert("authorization", self.0.clone());
@@ -174,14 +200,14 @@ impl Interceptor for ShowSecret {
     }
 }
 
-type Connection = InterceptedService<Channel, ShowSecret>;
+type Connection = InterceptedService<Channel, AuthInterceptor>;
 
-impl Tonic {
+impl GrpcBrokers {
     fn channel(&self, address: &str) -> Result<Channel, BrokerError> {
         let mut channels = self
             .channels
             .lock()
-            .unwrap_or_else(|dead| dead.into_inner());
+            .unwrap_or_else(|poisoned| poisoned.into_inner());
         if let Some(channel) = channels.get(address) {
             return Ok(channel.clone());
         }
@@ -201,48 +227,48 @@ impl Tonic {
         Ok(channel)
     }
 
-    fn connection(&self, at: &BrokerEndpoint) -> Result<Connection, BrokerError> {
-        let secret = format!("Bearer {}", at.secret).parse();
+    fn connection(&self, endpoint: &BrokerEndpoint) -> Result<Connection, BrokerError> {
+        let secret = format!("Bearer {}", endpoint.secret).parse();
         let secret = secret.map_err(|_| {
             BrokerError::Unreachable(format!(
                 "{}: the secret is not a valid header value",
-                at.address
+                endpoint.address
             ))
         })?;
         Ok(InterceptedService::new(
-            self.channel(&at.address)?,
-            ShowSecret(secret),
+            self.channel(&endpoint.address)?,
+            AuthInterceptor(secret),
         ))
     }
 
     /// Makes a call with a deadline.
     fn call<T, F>(
         &self,
-        at: &BrokerEndpoint,
+        endpoint: &BrokerEndpoint,
         call: impl FnOnce(Connection) -> F + Send + 'static,
-    ) -> Answer<T>
+    ) -> ResponseFuture<T>
     where
         T: Send + 'static,
         F: Future<Output = Result<T, Status>> + Send,
     {
-        let connection = self.connection(at);
-        let address = at.address.clone();
-        async move { in_time(&address, call(connection?)).await }.boxed()
+        let connection = self.connection(endpoint);
+        let address = endpoint.address.clone();
+        async move { with_deadline(&address, call(connection?)).await }.boxed()
     }
 
     fn update(
         &self,
-        at: &BrokerEndpoint,
+        endpoint: &BrokerEndpoint,
         topic: v1::Topic,
         paths: Vec<String>,
         validate_only: bool,
-    ) -> Answer<v1::Topic> {
+    ) -> ResponseFuture<v1::Topic> {
         let request = v1::UpdateTopicRequest {
             topic: Some(topic),
             update_mask: Some(prost_types::FieldMask { paths }),
             validate_only,
         };
-        self.call(at, async move |connection| {
+        self.call(endpoint, async move |connection| {
             required(
                 topics(connection)
                     .update_topic(request)
@@ -255,12 +281,12 @@ impl Tonic {
 }
 
 /// Awaits a call for at most `CALL_TIMEOUT`.
-async fn in_time<T>(
+async fn with_deadline<T>(
     address: &str,
     call: impl Future<Output = Result<T, Status>>,
 ) -> Result<T, BrokerError> {
     match tokio::time::timeout(CALL_TIMEOUT, call).await {
-        Ok(answer) => Ok(answer?),
+        Ok(response) => Ok(response?),
         Err(_) => Err(BrokerError::Unreachable(format!(
             "no response from {address} within {} s",
             CALL_TIMEOUT.as_secs()
@@ -279,7 +305,7 @@ fn tier_in_use(status: v1::GetTierStatusResponse) -> Option<String> {
 }
 
 fn topics(connection: Connection) -> TopicServiceClient<Connection> {
-    TopicServiceClient::new(connection).max_decoding_message_size(ANSWER_BYTES_MAX)
+    TopicServiceClient::new(connection).max_decoding_message_size(RESPONSE_BYTES_MAX)
 }
 
 /// Unwraps the topic that every response must contain.
@@ -287,9 +313,9 @@ fn required(topic: Option<v1::Topic>) -> Result<v1::Topic, Status> {
     topic.ok_or_else(|| Status::internal("the response contains no topic"))
 }
 
-impl Brokers for Tonic {
-    fn describe(&self, at: &BrokerEndpoint) -> Answer<internal::GetBrokerResponse> {
-        self.call(at, async |connection| {
+impl Brokers for GrpcBrokers {
+    fn describe(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<internal::GetBrokerResponse> {
+        self.call(endpoint, async |connection| {
             let mut client = BrokerServiceClient::new(connection);
             Ok(client
                 .get_broker(internal::GetBrokerRequest {})
@@ -298,45 +324,58 @@ impl Brokers for Tonic {
         })
     }
 
-    fn form(&self, at: &BrokerEndpoint, cluster: Uuid, storage_id: String) -> Answer<i32> {
+    fn form(
+        &self,
+        endpoint: &BrokerEndpoint,
+        cluster: Uuid,
+        storage_id: String,
+    ) -> ResponseFuture<i32> {
         let request = internal::FormClusterRequest {
             cluster_id: cluster.to_string(),
             storage_id,
         };
-        self.call(at, async move |connection| {
+        self.call(endpoint, async move |connection| {
             let mut client = BrokerServiceClient::new(connection);
             Ok(client.form_cluster(request).await?.into_inner().broker_id)
         })
     }
 
-    fn join(&self, at: &BrokerEndpoint, request: internal::JoinClusterRequest) -> Answer<()> {
-        self.call(at, async move |connection| {
+    fn join(
+        &self,
+        endpoint: &BrokerEndpoint,
+        request: internal::JoinClusterRequest,
+    ) -> ResponseFuture<()> {
+        self.call(endpoint, async move |connection| {
             let mut client = BrokerServiceClient::new(connection);
             client.join_cluster(request).await.map(drop)
         })
     }
 
-    fn members(&self, at: &BrokerEndpoint) -> Answer<internal::GetMembersResponse> {
-        self.call(at, async |connection| {
+    fn members(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<internal::GetMembersResponse> {
+        self.call(endpoint, async |connection| {
             let mut client = MemberServiceClient::new(connection);
-            let answer = client.get_members(internal::GetMembersRequest {}).await?;
-            Ok(answer.into_inner())
+            let response = client.get_members(internal::GetMembersRequest {}).await?;
+            Ok(response.into_inner())
         })
     }
 
-    fn change_members(&self, at: &BrokerEndpoint, change: Change) -> Answer<()> {
+    fn change_members(&self, endpoint: &BrokerEndpoint, change: Change) -> ResponseFuture<()> {
         let request = internal::ChangeMembersRequest {
             change: Some(change),
         };
-        self.call(at, async move |connection| {
+        self.call(endpoint, async move |connection| {
             let mut client = MemberServiceClient::new(connection);
             client.change_members(request).await.map(drop)
         })
     }
 
-    fn check_configuration(&self, at: &BrokerEndpoint, yaml: String) -> Answer<Vec<String>> {
+    fn check_configuration(
+        &self,
+        endpoint: &BrokerEndpoint,
+        yaml: String,
+    ) -> ResponseFuture<Vec<String>> {
         let request = internal::CheckConfigurationRequest { yaml };
-        self.call(at, async move |connection| {
+        self.call(endpoint, async move |connection| {
             let mut client = BrokerServiceClient::new(connection);
             Ok(client
                 .check_configuration(request)
@@ -346,25 +385,29 @@ impl Brokers for Tonic {
         })
     }
 
-    fn topic(&self, at: &BrokerEndpoint, name: String) -> Answer<Option<v1::Topic>> {
-        self.call(at, async move |connection| {
+    fn topic(&self, endpoint: &BrokerEndpoint, name: String) -> ResponseFuture<Option<v1::Topic>> {
+        self.call(endpoint, async move |connection| {
             match topics(connection)
                 .get_topic(v1::GetTopicRequest { name })
                 .await
             {
-                Ok(answer) => Ok(answer.into_inner().topic),
+                Ok(response) => Ok(response.into_inner().topic),
                 Err(status) if status.code() == Code::NotFound => Ok(None),
                 Err(status) => Err(status),
             }
         })
     }
 
-    fn create_topic(&self, at: &BrokerEndpoint, topic: v1::Topic) -> Answer<v1::Topic> {
+    fn create_topic(
+        &self,
+        endpoint: &BrokerEndpoint,
+        topic: v1::Topic,
+    ) -> ResponseFuture<v1::Topic> {
         let request = v1::CreateTopicRequest {
             topic: Some(topic),
             validate_only: false,
         };
-        self.call(at, async move |connection| {
+        self.call(endpoint, async move |connection| {
             required(
                 topics(connection)
                     .create_topic(request)
@@ -377,25 +420,30 @@ impl Brokers for Tonic {
 
     fn update_topic(
         &self,
-        at: &BrokerEndpoint,
+        endpoint: &BrokerEndpoint,
         topic: v1::Topic,
         paths: Vec<String>,
-    ) -> Answer<v1::Topic> {
-        self.update(at, topic, paths, false)
+    ) -> ResponseFuture<v1::Topic> {
+        self.update(endpoint, topic, paths, false)
     }
 
-    fn try_update_topic(
+    fn dry_run_update_topic(
         &self,
-        at: &BrokerEndpoint,
+        endpoint: &BrokerEndpoint,
         topic: v1::Topic,
         paths: Vec<String>,
-    ) -> Answer<v1::Topic> {
-        self.update(at, topic, paths, true)
+    ) -> ResponseFuture<v1::Topic> {
+        self.update(endpoint, topic, paths, true)
     }
 
-    fn delete_topic(&self, at: &BrokerEndpoint, name: String, topic_id: String) -> Answer<bool> {
+    fn delete_topic(
+        &self,
+        endpoint: &BrokerEndpoint,
+        name: String,
+        topic_id: String,
+    ) -> ResponseFuture<bool> {
         let request = v1::DeleteTopicRequest { name, topic_id };
-        self.call(at, async move |connection| {
+        self.call(endpoint, async move |connection| {
             match topics(connection).delete_topic(request).await {
                 Ok(_) => Ok(true),
                 Err(status) if status.code() == Code::NotFound => Ok(false),
@@ -404,33 +452,37 @@ impl Brokers for Tonic {
         })
     }
 
-    fn partitions(&self, at: &BrokerEndpoint, topic: String) -> Answer<Vec<v1::Partition>> {
-        self.call(at, async move |connection| {
+    fn partitions(
+        &self,
+        endpoint: &BrokerEndpoint,
+        topic: String,
+    ) -> ResponseFuture<Vec<v1::Partition>> {
+        self.call(endpoint, async move |connection| {
             let request = v1::ListPartitionsRequest { topic };
-            let answer = topics(connection).list_partitions(request).await?;
-            Ok(answer.into_inner().partitions)
+            let response = topics(connection).list_partitions(request).await?;
+            Ok(response.into_inner().partitions)
         })
     }
 
-    fn findings(&self, at: &BrokerEndpoint) -> Answer<Vec<v1::Finding>> {
-        self.call(at, async |connection| {
+    fn findings(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<Vec<v1::Finding>> {
+        self.call(endpoint, async |connection| {
             let mut client = ClusterServiceClient::new(connection);
-            let answer = client.get_health(v1::GetHealthRequest {}).await?;
-            Ok(answer.into_inner().findings)
+            let response = client.get_health(v1::GetHealthRequest {}).await?;
+            Ok(response.into_inner().findings)
         })
     }
 
-    fn tier(&self, at: &BrokerEndpoint) -> Answer<Option<String>> {
-        let address = at.for_clients();
+    fn tier(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<Option<String>> {
+        let address = endpoint.client_address();
         let channel = self.channel(&address);
         async move {
             let client = TierServiceClient::new(channel?);
-            let mut client = client.max_decoding_message_size(ANSWER_BYTES_MAX);
-            let mut all = Request::new(v1::GetTierStatusRequest { topics: Vec::new() });
+            let mut client = client.max_decoding_message_size(RESPONSE_BYTES_MAX);
+            let mut request = Request::new(v1::GetTierStatusRequest { topics: Vec::new() });
             // Only this broker's own status, so that no other broker can delay the response.
             let direct = tonic::metadata::MetadataValue::from_static("1");
-            all.metadata_mut().insert("headwater-direct", direct);
-            let status = in_time(&address, client.get_tier_status(all)).await?;
+            request.metadata_mut().insert("headwater-direct", direct);
+            let status = with_deadline(&address, client.get_tier_status(request)).await?;
             Ok(tier_in_use(status.into_inner()))
         }
         .boxed()
@@ -438,16 +490,16 @@ impl Brokers for Tonic {
 
     fn watch_metadata(
         &self,
-        at: &BrokerEndpoint,
+        endpoint: &BrokerEndpoint,
     ) -> BoxStream<'static, Result<v1::Metadata, BrokerError>> {
-        let connection = self.connection(at);
+        let connection = self.connection(endpoint);
         async move {
             let client = ClusterServiceClient::new(connection?);
-            let mut client = client.max_decoding_message_size(ANSWER_BYTES_MAX);
+            let mut client = client.max_decoding_message_size(RESPONSE_BYTES_MAX);
             let request = v1::WatchMetadataRequest { topics: Vec::new() };
             let stream = client.watch_metadata(request).await?.into_inner();
-            Ok::<_, BrokerError>(stream.filter_map(async |answer| match answer {
-                Ok(answer) => answer.metadata.map(Ok),
+            Ok::<_, BrokerError>(stream.filter_map(async |response| match response {
+                Ok(response) => response.metadata.map(Ok),
                 Err(status) => Some(Err(status.into())),
             }))
         }
@@ -465,7 +517,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_tier_is_in_use_once_its_storage_has_answered() {
+    fn a_tier_is_in_use_once_its_store_has_responded() {
         let status = |last_success_time_ms, tier_end_offset| {
             let tier = v1::TierInfo {
                 url: "s3://logs".to_owned(),
@@ -491,11 +543,14 @@ mod tests {
 
     #[test]
     fn a_broker_serves_clients_on_another_port_of_its_address() {
-        let at = |address: &str| BrokerEndpoint {
+        let endpoint = |address: &str| BrokerEndpoint {
             address: address.to_owned(),
             secret: String::new(),
         };
-        assert_eq!(at("10.0.0.7:7651").for_clients(), "10.0.0.7:7650");
-        assert_eq!(at("[fd00::7]:7651").for_clients(), "[fd00::7]:7650");
+        assert_eq!(endpoint("10.0.0.7:7651").client_address(), "10.0.0.7:7650");
+        assert_eq!(
+            endpoint("[fd00::7]:7651").client_address(),
+            "[fd00::7]:7650"
+        );
     }
 }

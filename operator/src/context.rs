@@ -35,13 +35,13 @@ impl Settings {
 
 /// The result of looking up a Cluster in the watch cache.
 #[derive(Clone, Debug)]
-pub(crate) enum Declared {
+pub(crate) enum ClusterLookup {
     /// This operator does not manage the namespace.
     NotOperated,
     /// The initial list of the namespace has not completed, so the result is unknown.
     NotListed,
     Absent,
-    Is(Arc<Cluster>),
+    Present(Arc<Cluster>),
 }
 
 /// State shared by all reconciliations.
@@ -69,7 +69,7 @@ impl Context {
     ) -> Arc<Context> {
         let reporter = Reporter {
             controller: "headwater-operator".to_owned(),
-            instance: Some(crate::lease::own_identity()),
+            instance: Some(crate::lease::default_identity()),
         };
         let namespaces = settings.cluster_namespaces.iter().cloned();
         Arc::new(Context {
@@ -87,15 +87,15 @@ impl Context {
     }
 
     /// Looks up a Cluster in the cache.
-    pub(crate) fn cluster(&self, namespace: &str, name: &str) -> Declared {
+    pub(crate) fn cluster(&self, namespace: &str, name: &str) -> ClusterLookup {
         let Some(store) = self.clusters.get(namespace) else {
-            return Declared::NotOperated;
+            return ClusterLookup::NotOperated;
         };
         match store.get() {
-            None => Declared::NotListed,
+            None => ClusterLookup::NotListed,
             Some(store) => match store.get(&ObjectRef::new(name).within(namespace)) {
-                Some(cluster) => Declared::Is(cluster),
-                None => Declared::Absent,
+                Some(cluster) => ClusterLookup::Present(cluster),
+                None => ClusterLookup::Absent,
             },
         }
     }

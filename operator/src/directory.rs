@@ -16,35 +16,35 @@ const CHANGES_MAX: usize = 256;
 
 /// The known broker endpoints of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Whereabouts {
+pub(crate) enum Endpoints {
     /// This operator has not observed the cluster yet.
-    NotLooked,
+    Unknown,
     /// No broker has been seen serving.
-    Nowhere,
+    NotServing,
     /// The brokers that were last seen serving. They stay listed while they restart.
-    At(Vec<BrokerEndpoint>),
+    Serving(Vec<BrokerEndpoint>),
 }
 
-impl Whereabouts {
+impl Endpoints {
     /// Returns the broker to send requests to.
     pub(crate) fn endpoint(&self) -> Option<&BrokerEndpoint> {
         match self {
-            Whereabouts::At(brokers) => brokers.first(),
-            Whereabouts::NotLooked | Whereabouts::Nowhere => None,
+            Endpoints::Serving(brokers) => brokers.first(),
+            Endpoints::Unknown | Endpoints::NotServing => None,
         }
     }
 }
 
 /// Maps each cluster to its broker endpoints.
 pub struct Directory {
-    known: Mutex<HashMap<ClusterKey, Whereabouts>>,
+    endpoints: Mutex<HashMap<ClusterKey, Endpoints>>,
     changes: broadcast::Sender<ClusterKey>,
 }
 
 impl Default for Directory {
     fn default() -> Directory {
         Directory {
-            known: Mutex::default(),
+            endpoints: Mutex::default(),
             changes: broadcast::channel(CHANGES_MAX).0,
         }
     }
@@ -53,26 +53,26 @@ impl Default for Directory {
 impl Directory {
     /// Records a cluster's serving brokers. If none is serving, previously known endpoints are
     /// kept.
-    pub(crate) fn looked(&self, cluster: ClusterKey, serving: Vec<BrokerEndpoint>) {
+    pub(crate) fn update(&self, cluster: ClusterKey, serving: Vec<BrokerEndpoint>) {
         let known = self.lock();
         let new = match (serving.first(), known.get(&cluster)) {
-            (Some(_), _) => Whereabouts::At(serving),
-            (None, None | Some(Whereabouts::NotLooked)) => Whereabouts::Nowhere,
+            (Some(_), _) => Endpoints::Serving(serving),
+            (None, None | Some(Endpoints::Unknown)) => Endpoints::NotServing,
             (None, Some(_)) => return,
         };
         self.put(known, cluster, new);
     }
 
     /// Records that a cluster is being deleted.
-    pub(crate) fn gone(&self, cluster: ClusterKey) {
-        self.put(self.lock(), cluster, Whereabouts::Nowhere);
+    pub(crate) fn mark_deleted(&self, cluster: ClusterKey) {
+        self.put(self.lock(), cluster, Endpoints::NotServing);
     }
 
     fn put(
         &self,
-        mut known: MutexGuard<'_, HashMap<ClusterKey, Whereabouts>>,
+        mut known: MutexGuard<'_, HashMap<ClusterKey, Endpoints>>,
         cluster: ClusterKey,
-        new: Whereabouts,
+        new: Endpoints,
     ) {
         let old = known.insert(cluster.clone(), new.clone());
         drop(known);
@@ -82,11 +82,11 @@ impl Directory {
         }
     }
 
-    pub(crate) fn get(&self, cluster: &ClusterKey) -> Whereabouts {
+    pub(crate) fn get(&self, cluster: &ClusterKey) -> Endpoints {
         self.lock()
             .get(cluster)
             .cloned()
-            .unwrap_or(Whereabouts::NotLooked)
+            .unwrap_or(Endpoints::Unknown)
     }
 
     /// Returns all observed clusters.
@@ -99,8 +99,10 @@ impl Directory {
         self.changes.subscribe()
     }
 
-    fn lock(&self) -> MutexGuard<'_, HashMap<ClusterKey, Whereabouts>> {
-        self.known.lock().unwrap_or_else(|dead| dead.into_inner())
+    fn lock(&self) -> MutexGuard<'_, HashMap<ClusterKey, Endpoints>> {
+        self.endpoints
+            .lock()
+            .unwrap_or_else(|poisoned| poisoned.into_inner())
     }
 }
 
@@ -108,7 +110,7 @@ impl Directory {
 mod tests {
     use super::*;
 
-    fn at(address: &str) -> BrokerEndpoint {
+    fn endpoint(address: &str) -> BrokerEndpoint {
         BrokerEndpoint {
             address: address.to_owned(),
             secret: "s".to_owned(),
@@ -116,20 +118,20 @@ mod tests {
     }
 
     #[test]
-    fn a_broker_that_restarts_keeps_its_place_and_a_deleted_cluster_has_none() {
+    fn endpoints_survive_a_broker_restart_but_not_a_cluster_deletion() {
         let directory = Directory::default();
         let key = ("a".to_owned(), "demo".to_owned());
         let mut changes = directory.changes();
-        assert_eq!(directory.get(&key), Whereabouts::NotLooked);
-        directory.looked(key.clone(), Vec::new());
-        assert_eq!(directory.get(&key), Whereabouts::Nowhere);
-        directory.looked(key.clone(), vec![at("1")]);
-        directory.looked(key.clone(), Vec::new());
-        assert_eq!(directory.get(&key), Whereabouts::At(vec![at("1")]));
-        directory.gone(key.clone());
-        assert_eq!(directory.get(&key), Whereabouts::Nowhere);
+        assert_eq!(directory.get(&key), Endpoints::Unknown);
+        directory.update(key.clone(), Vec::new());
+        assert_eq!(directory.get(&key), Endpoints::NotServing);
+        directory.update(key.clone(), vec![endpoint("1")]);
+        directory.update(key.clone(), Vec::new());
+        assert_eq!(directory.get(&key), Endpoints::Serving(vec![endpoint("1")]));
+        directory.mark_deleted(key.clone());
+        assert_eq!(directory.get(&key), Endpoints::NotServing);
         // Three changes. The redundant update sends no notification.
-        let told = std::iter::from_fn(|| changes.try_recv().ok()).count();
-        assert_eq!(told, 3);
+        let notifications = std::iter::from_fn(|| changes.try_recv().ok()).count();
+        assert_eq!(notifications, 3);
     }
 }

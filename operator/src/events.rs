@@ -12,27 +12,27 @@ const NOTE_BYTES_MAX: usize = 1024;
 /// Publishes a `Normal` event for an action that was taken.
 pub(crate) async fn normal<K: Resource<DynamicType = ()>>(
     context: &Context,
-    about: &K,
+    object: &K,
     reason: &str,
     note: String,
 ) {
-    publish(context, about, EventType::Normal, reason, note).await;
+    publish(context, object, EventType::Normal, reason, note).await;
 }
 
 /// Publishes a `Warning` event for a problem that needs attention.
 pub(crate) async fn warning<K: Resource<DynamicType = ()>>(
     context: &Context,
-    about: &K,
+    object: &K,
     reason: &str,
     note: String,
 ) {
-    publish(context, about, EventType::Warning, reason, note).await;
+    publish(context, object, EventType::Warning, reason, note).await;
 }
 
 /// Publishes an event on a best-effort basis. The status is the source of truth.
 async fn publish<K: Resource<DynamicType = ()>>(
     context: &Context,
-    about: &K,
+    object: &K,
     type_: EventType,
     reason: &str,
     mut note: String,
@@ -52,8 +52,8 @@ async fn publish<K: Resource<DynamicType = ()>>(
     // Events with the same reason and resource version are deduplicated: the first is kept and the
     // rest are counted.
     let reference = ObjectReference {
-        resource_version: about.meta().resource_version.clone(),
-        ..about.object_ref(&())
+        resource_version: object.meta().resource_version.clone(),
+        ..object.object_ref(&())
     };
     if let Err(error) = context.recorder.publish(&event, &reference).await {
         tracing::warn!(%error, reason, "an event could not be published");
@@ -66,14 +66,14 @@ mod tests {
     use crate::fake::{context, deleted_cluster};
 
     #[tokio::test]
-    async fn what_is_said_of_another_version_of_a_resource_is_another_event() {
+    async fn a_new_resource_version_produces_a_new_event() {
         let (context, log) = context(Vec::new());
         let mut cluster = deleted_cluster();
         for (version, note) in [("7", "one"), ("7", "one"), ("8", "two")] {
             cluster.metadata.resource_version = Some(version.to_owned());
             normal(&context, &cluster, "Changed", note.to_owned()).await;
         }
-        let told = log.events().into_iter().map(|[_, _, note]| note);
-        assert_eq!(told.collect::<Vec<_>>(), ["one", "two"]);
+        let notes = log.events().into_iter().map(|[_, _, note]| note);
+        assert_eq!(notes.collect::<Vec<_>>(), ["one", "two"]);
     }
 }

@@ -9,32 +9,33 @@ use http::{Request, Response};
 use kube::client::Body;
 use serde_json::{Value, json};
 
-use crate::brokers::{Answer, BrokerError, Tonic};
+use crate::brokers::{BrokerError, GrpcBrokers, ResponseFuture};
 use crate::context::{Context, Settings};
 use crate::metrics::Metrics;
 
 /// A request: method, path and body.
-pub(crate) type Asked = (String, String, Value);
+pub(crate) type RecordedRequest = (String, String, Value);
 
 /// Recorded as the method of a dry-run write.
 pub(crate) const DRY_RUN: &str = "DRY-RUN";
 
 /// The requests received so far.
 #[derive(Clone, Default)]
-pub(crate) struct Log(Arc<Mutex<Vec<Asked>>>);
+pub(crate) struct Log(Arc<Mutex<Vec<RecordedRequest>>>);
 
 impl Log {
     /// Returns all requests except reads and events.
-    pub(crate) fn writes(&self) -> Vec<Asked> {
-        let asked = self.0.lock().unwrap().clone();
-        let is_write = |asked: &Asked| asked.0 != "GET" && !asked.1.contains("/events");
-        asked.into_iter().filter(is_write).collect()
+    pub(crate) fn writes(&self) -> Vec<RecordedRequest> {
+        let requests = self.0.lock().unwrap().clone();
+        let is_write =
+            |requests: &RecordedRequest| requests.0 != "GET" && !requests.1.contains("/events");
+        requests.into_iter().filter(is_write).collect()
     }
 
     /// Type, reason and note of each event.
     pub(crate) fn events(&self) -> Vec<[String; 3]> {
-        let asked = self.0.lock().unwrap().clone();
-        let events = asked
+        let requests = self.0.lock().unwrap().clone();
+        let events = requests
             .into_iter()
             .filter(|(method, path, _)| method == "POST" && path.contains("/events"));
         let text =
@@ -61,27 +62,29 @@ impl Log {
 /// Returns a client for a fake server that serves `objects` by path and accepts every write.
 pub(crate) fn server(objects: Vec<(String, Value)>) -> (kube::Client, Log) {
     let log = Log::default();
-    let asked = log.clone();
+    let recorded = log.clone();
     let objects: BTreeMap<String, Value> = objects.into_iter().rev().collect();
     let client = client(move |(method, path, body)| {
-        let of = path.strip_suffix("/status").unwrap_or(&path);
-        let answer = match (method.as_str(), read(&objects, of)) {
-            ("GET" | "DELETE", found) | (_, found @ (200, _)) => found,
+        let object_path = path.strip_suffix("/status").unwrap_or(&path);
+        let response = match (method.as_str(), read(&objects, object_path)) {
+            ("GET" | "DELETE", observed) | (_, observed @ (200, _)) => observed,
             _ => (201, body.clone()),
         };
-        asked.0.lock().unwrap().push((method, path, body));
-        std::future::ready(answer)
+        recorded.0.lock().unwrap().push((method, path, body));
+        std::future::ready(response)
     });
     (client, log)
 }
 
 /// Returns a client whose requests are handled by a function that returns a status code and a body.
-pub(crate) fn client<F>(answer: impl Fn(Asked) -> F + Clone + Send + 'static) -> kube::Client
+pub(crate) fn client<F>(
+    response: impl Fn(RecordedRequest) -> F + Clone + Send + 'static,
+) -> kube::Client
 where
     F: Future<Output = (u16, Value)> + Send,
 {
     let service = tower::service_fn(move |request: Request<Body>| {
-        let answer = answer.clone();
+        let response = response.clone();
         async move {
             let (head, body) = request.into_parts();
             let bytes = body.collect_bytes().await.unwrap_or_default();
@@ -94,9 +97,9 @@ where
                 true => DRY_RUN.to_owned(),
                 false => head.method.to_string(),
             };
-            let answering = answer((method, head.uri.path().to_owned(), body));
-            let (status, answer) = answering.await;
-            let body = Body::from(answer.to_string().into_bytes());
+            let pending = response((method, head.uri.path().to_owned(), body));
+            let (status, response) = pending.await;
+            let body = Body::from(response.to_string().into_bytes());
             Ok::<_, Infallible>(Response::builder().status(status).body(body).unwrap())
         }
     });
@@ -110,7 +113,7 @@ pub(crate) fn read(objects: &BTreeMap<String, Value>, path: &str) -> (u16, Value
         let items: Vec<&Value> = below.map(|(_, object)| object).collect();
         return (200, json!({"metadata": {}, "items": items}));
     }
-    let gone = || {
+    let not_found = || {
         json!({
             "kind": "Status", "apiVersion": "v1", "status": "Failure", "code": 404,
             "reason": "NotFound", "message": path,
@@ -118,28 +121,28 @@ pub(crate) fn read(objects: &BTreeMap<String, Value>, path: &str) -> (u16, Value
     };
     objects
         .get(path)
-        .map_or_else(|| (404, gone()), |object| (200, object.clone()))
+        .map_or_else(|| (404, not_found()), |object| (200, object.clone()))
 }
 
 /// The response of fake brokers to a call that the test does not expect.
-pub(crate) fn unasked<T: Send + 'static>() -> Answer<T> {
+pub(crate) fn unexpected_call<T: Send + 'static>() -> ResponseFuture<T> {
     Box::pin(async { Err(BrokerError::Unreachable("unexpected call".to_owned())) })
 }
 
 /// Returns a context backed by [`server`].
 pub(crate) fn context(objects: Vec<(String, Value)>) -> (Arc<Context>, Log) {
     let (client, log) = server(objects);
-    (context_on(client), log)
+    (context_with_client(client), log)
 }
 
 /// Returns a context with the given client.
-pub(crate) fn context_on(client: kube::Client) -> Arc<Context> {
+pub(crate) fn context_with_client(client: kube::Client) -> Arc<Context> {
     let settings = Settings {
         namespace: "headwater".to_owned(),
         cluster_namespaces: vec!["headwater".to_owned()],
         default_image: "docker.io/headwater/headwater:0.1.0".to_owned(),
     };
-    let brokers = Arc::new(Tonic::default());
+    let brokers = Arc::new(GrpcBrokers::default());
     Context::new(client, settings, brokers, Metrics::default())
 }
 

@@ -29,15 +29,15 @@ pub async fn release(args: &Args) -> anyhow::Result<()> {
     lease.seize().await.context("acquiring the lease")?;
     release_where::<Topic>(&client, TOPIC_FINALIZER, |_| true).await?;
     release_where::<Cluster>(&client, CLUSTER_FINALIZER, |_| true).await?;
-    lease.leave().await.context("releasing the lease")
+    lease.end_seizure().await.context("releasing the lease")
 }
 
 /// Removes the finalizer from Clusters in namespaces that are no longer managed, which could
 /// otherwise never be deleted. Retries until it succeeds.
 pub(crate) async fn release_not_operated(context: &Context) {
-    let is_left = |namespace: &str| !context.settings.operates(namespace);
+    let is_unmanaged = |namespace: &str| !context.settings.operates(namespace);
     while let Err(error) =
-        release_where::<Cluster>(&context.client, CLUSTER_FINALIZER, is_left).await
+        release_where::<Cluster>(&context.client, CLUSTER_FINALIZER, is_unmanaged).await
     {
         tracing::warn!(
             %error,
@@ -51,7 +51,7 @@ pub(crate) async fn release_not_operated(context: &Context) {
 async fn release_where<K>(
     client: &Client,
     finalizer: &str,
-    is_meant: impl Fn(&str) -> bool,
+    matches_namespace: impl Fn(&str) -> bool,
 ) -> anyhow::Result<()>
 where
     K: Resource<DynamicType = (), Scope = kube::core::NamespaceResourceScope>
@@ -66,11 +66,11 @@ where
     };
     for object in listed {
         let namespace = object.namespace().unwrap_or_default();
-        if !is_meant(&namespace) || !apply::has_finalizer(&object, finalizer) {
+        if !matches_namespace(&namespace) || !apply::has_finalizer(&object, finalizer) {
             continue;
         }
         let api: Api<K> = Api::namespaced(client.clone(), &namespace);
-        apply::finalizer(&api, &object, finalizer, false).await?;
+        apply::set_finalizer(&api, &object, finalizer, false).await?;
         tracing::info!(kind = %K::kind(&()), %namespace, name = object.name_any(), "removed the finalizer");
     }
     Ok(())
@@ -84,7 +84,7 @@ mod tests {
     use crate::fake::{context, deleted_cluster};
 
     #[tokio::test]
-    async fn clusters_of_namespaces_that_are_operated_no_more_are_let_go_and_no_others() {
+    async fn only_clusters_in_unmanaged_namespaces_lose_their_finalizer() {
         let in_namespace = |namespace: &str| {
             let mut cluster = deleted_cluster();
             cluster.metadata.namespace = Some(namespace.to_owned());

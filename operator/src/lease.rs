@@ -23,7 +23,7 @@ const RENEW_DEADLINE: Duration = Duration::from_secs(10);
 const SEIZED_SECONDS: i32 = 120;
 /// Remaining duration of a seized lease once the work is done. Long enough for the deposed operator
 /// to be removed, but short for one that is reinstalled.
-const LEFT_SECONDS: i32 = 10;
+const SEIZED_LINGER_SECONDS: i32 = 10;
 /// Interval at which the holder renews and candidates poll.
 const RENEW_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -41,7 +41,7 @@ pub(crate) fn boot_time() -> Duration {
 }
 
 /// Returns this process's election identity: the hostname, which in Kubernetes is the pod name.
-pub(crate) fn own_identity() -> String {
+pub(crate) fn default_identity() -> String {
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     match host.trim() {
         "" => format!("operator-{}", std::process::id()),
@@ -57,15 +57,16 @@ pub(crate) struct Lease {
 }
 
 /// Applies a timeout of `RENEW_DEADLINE` to an API server request.
-async fn bounded<T>(request: impl Future<Output = kube::Result<T>>) -> kube::Result<T> {
-    let slow = || kube::Error::Service(format!("no response within {RENEW_DEADLINE:?}").into());
-    let answered = tokio::time::timeout(RENEW_DEADLINE, request).await;
-    answered.unwrap_or_else(|_| Err(slow()))
+async fn with_timeout<T>(request: impl Future<Output = kube::Result<T>>) -> kube::Result<T> {
+    let timed_out =
+        || kube::Error::Service(format!("no response within {RENEW_DEADLINE:?}").into());
+    let result = tokio::time::timeout(RENEW_DEADLINE, request).await;
+    result.unwrap_or_else(|_| Err(timed_out()))
 }
 
 /// The Lease as a candidate last observed it, and when. The time is local, because other clocks are
 /// not trusted.
-struct Seen {
+struct Observation {
     holder: String,
     version: Option<String>,
     at: Instant,
@@ -81,7 +82,7 @@ enum Step {
 }
 
 /// Decides on a Lease that has not changed for `unchanged`.
-fn judge(spec: &LeaseSpec, identity: &str, unchanged: Duration) -> Step {
+fn next_step(spec: &LeaseSpec, identity: &str, unchanged: Duration) -> Step {
     match spec.holder_identity.as_deref() {
         Some(holder) if holder == identity => Step::Take { transition: false },
         None | Some("") => Step::Take { transition: true },
@@ -108,18 +109,18 @@ impl Lease {
 
     /// Waits until the lease is acquired.
     pub(crate) async fn acquire(&self) {
-        let mut waits = false;
-        let mut seen = Seen {
+        let mut is_waiting = false;
+        let mut seen = Observation {
             holder: String::new(),
             version: None,
             at: Instant::now(),
         };
         loop {
-            match bounded(self.attempt(&mut seen)).await {
+            match with_timeout(self.try_acquire_or_renew(&mut seen)).await {
                 Ok(true) => return,
-                Ok(false) if waits => {}
+                Ok(false) if is_waiting => {}
                 Ok(false) => {
-                    waits = true;
+                    is_waiting = true;
                     let (lease, holder) = (&self.name, &seen.holder);
                     tracing::info!(
                         lease,
@@ -137,9 +138,9 @@ impl Lease {
 
     /// Keeps renewing the lease. Returns when renewals have failed for too long on the clock `now`,
     /// or another operator holds it.
-    pub(crate) async fn keep(&self, now: impl Fn() -> Duration) {
+    pub(crate) async fn keep_renewing(&self, now: impl Fn() -> Duration) {
         let mut renewed = now();
-        let mut seen = Seen {
+        let mut seen = Observation {
             holder: String::new(),
             version: None,
             at: Instant::now(),
@@ -148,10 +149,10 @@ impl Lease {
             tokio::time::sleep(RENEW_INTERVAL).await;
             // Taken before the request, so that this deadline starts no later than the other
             // candidates' timers.
-            let asked = now();
-            let left = (renewed + RENEW_DEADLINE).saturating_sub(asked);
-            match tokio::time::timeout(left, self.attempt(&mut seen)).await {
-                Ok(Ok(true)) => renewed = asked,
+            let sent_at = now();
+            let remaining = (renewed + RENEW_DEADLINE).saturating_sub(sent_at);
+            match tokio::time::timeout(remaining, self.try_acquire_or_renew(&mut seen)).await {
+                Ok(Ok(true)) => renewed = sent_at,
                 Ok(Ok(false)) => return,
                 Ok(Err(error)) => tracing::warn!(%error, "the lease could not be renewed"),
                 Err(_) => tracing::warn!("the lease was not renewed in time"),
@@ -161,14 +162,16 @@ impl Lease {
 
     /// Releases the lease so that the next operator need not wait for it to expire.
     pub(crate) async fn release(&self) {
-        let Ok(mut lease) = bounded(self.api.get(&self.name)).await else {
+        let Ok(mut lease) = with_timeout(self.api.get(&self.name)).await else {
             return;
         };
         let spec = lease.spec.get_or_insert_default();
         if spec.holder_identity.as_deref() == Some(&self.identity) {
             spec.holder_identity = None;
             let parameters = PostParams::default();
-            if let Err(error) = bounded(self.api.replace(&self.name, &parameters, &lease)).await {
+            if let Err(error) =
+                with_timeout(self.api.replace(&self.name, &parameters, &lease)).await
+            {
                 tracing::warn!(%error, "failed to release the lease; it will expire");
             }
         }
@@ -177,7 +180,7 @@ impl Lease {
     /// Takes the lease from its current holder and waits until that holder has stopped. The lease
     /// is not renewed, so operators resume after a while if the uninstall fails.
     pub(crate) async fn seize(&self) -> kube::Result<()> {
-        if self.write(SEIZED_SECONDS).await? {
+        if self.force_acquire(SEIZED_SECONDS).await? {
             // A holder that cannot reach the API server stops at its renew deadline.
             tokio::time::sleep(RENEW_DEADLINE + RENEW_INTERVAL).await;
         }
@@ -186,14 +189,14 @@ impl Lease {
 
     /// Shortens a seized lease. It is not released immediately, because the deposed operator has
     /// yet to be removed.
-    pub(crate) async fn leave(&self) -> kube::Result<()> {
-        self.write(LEFT_SECONDS).await.map(drop)
+    pub(crate) async fn end_seizure(&self) -> kube::Result<()> {
+        self.force_acquire(SEIZED_LINGER_SECONDS).await.map(drop)
     }
 
     /// Takes an existing lease for `seconds`, regardless of its holder. Returns whether the lease
     /// exists.
-    async fn write(&self, seconds: i32) -> kube::Result<bool> {
-        let Some(mut lease) = bounded(self.api.get_opt(&self.name)).await? else {
+    async fn force_acquire(&self, seconds: i32) -> kube::Result<bool> {
+        let Some(mut lease) = with_timeout(self.api.get_opt(&self.name)).await? else {
             return Ok(false);
         };
         lease.spec = Some(LeaseSpec {
@@ -201,12 +204,12 @@ impl Lease {
             ..self.spec(lease.spec.take().unwrap_or_default(), true)
         });
         let parameters = PostParams::default();
-        bounded(self.api.replace(&self.name, &parameters, &lease)).await?;
+        with_timeout(self.api.replace(&self.name, &parameters, &lease)).await?;
         Ok(true)
     }
 
     /// Tries to acquire or renew the lease. Returns whether it is now held.
-    async fn attempt(&self, seen: &mut Seen) -> kube::Result<bool> {
+    async fn try_acquire_or_renew(&self, seen: &mut Observation) -> kube::Result<bool> {
         let Some(mut lease) = self.api.get_opt(&self.name).await? else {
             let lease = LeaseObject {
                 metadata: ObjectMeta {
@@ -230,7 +233,7 @@ impl Lease {
         }
         let spec = lease.spec.take().unwrap_or_default();
         seen.holder = spec.holder_identity.clone().unwrap_or_default();
-        let Step::Take { transition } = judge(&spec, &self.identity, seen.at.elapsed()) else {
+        let Step::Take { transition } = next_step(&spec, &self.identity, seen.at.elapsed()) else {
             return Ok(false);
         };
         lease.spec = Some(self.spec(spec, transition));
@@ -272,29 +275,29 @@ mod tests {
     }
 
     #[test]
-    fn a_lease_is_taken_when_it_is_free_or_was_not_renewed_and_kept_by_its_holder() {
+    fn a_lease_is_acquired_when_free_or_expired_and_renewed_by_its_holder() {
         let take = |transition| Step::Take { transition };
         let (short, long) = (Duration::from_secs(14), Duration::from_secs(16));
-        assert_eq!(judge(&held_by("me"), "me", long), take(false));
-        assert_eq!(judge(&held_by("other"), "me", short), Step::Wait);
-        assert_eq!(judge(&held_by("other"), "me", long), take(true));
-        assert_eq!(judge(&held_by(""), "me", short), take(true));
-        assert_eq!(judge(&LeaseSpec::default(), "me", short), take(true));
+        assert_eq!(next_step(&held_by("me"), "me", long), take(false));
+        assert_eq!(next_step(&held_by("other"), "me", short), Step::Wait);
+        assert_eq!(next_step(&held_by("other"), "me", long), take(true));
+        assert_eq!(next_step(&held_by(""), "me", short), take(true));
+        assert_eq!(next_step(&LeaseSpec::default(), "me", short), take(true));
     }
 
     #[tokio::test]
     async fn a_holder_that_was_suspended_with_its_machine_stops() {
         let (client, log) = crate::fake::server(Vec::new());
         let lease = Lease::new(client, "headwater", "operator", "me".to_owned());
-        let looks = std::cell::Cell::new(0);
+        let clock_reads = std::cell::Cell::new(0);
         lease
-            .keep(|| Duration::from_secs(60 * looks.replace(looks.get() + 1)))
+            .keep_renewing(|| Duration::from_secs(60 * clock_reads.replace(clock_reads.get() + 1)))
             .await;
         assert!(log.writes().is_empty());
     }
 
     #[test]
-    fn a_holder_stops_before_anybody_else_may_begin() {
+    fn a_holder_stops_before_its_lease_expires() {
         assert!(RENEW_DEADLINE + RENEW_INTERVAL < DURATION);
     }
 }

@@ -15,12 +15,12 @@ pub mod events;
 #[cfg(test)]
 mod fake;
 mod finalizers;
-mod follow;
 pub mod http;
 pub mod lease;
 pub mod metrics;
 pub mod program;
 pub mod topic;
+mod triggers;
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -34,11 +34,11 @@ use kube::client::ClientBuilder;
 use tokio::sync::watch;
 
 use crate::args::Args;
-use crate::brokers::Tonic;
+use crate::brokers::GrpcBrokers;
 use crate::context::{Context, Settings};
-use crate::follow::Follower;
 use crate::lease::Lease;
 use crate::metrics::{CountRequests, Metrics};
+use crate::triggers::Triggers;
 
 /// Timeout for one reconciliation of one resource. Every step is safe to repeat.
 const RECONCILE_TIMEOUT: Duration = Duration::from_secs(120);
@@ -53,10 +53,10 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(20);
 /// unexpectedly.
 // Boxed so that the binary crate does not compile the whole operator a second time.
 pub fn run(args: Args, shutdown: BoxFuture<'static, ()>) -> BoxFuture<'static, anyhow::Result<()>> {
-    Box::pin(hold_lease_and_operate(args, shutdown))
+    Box::pin(run_with_leader_election(args, shutdown))
 }
 
-async fn hold_lease_and_operate(
+async fn run_with_leader_election(
     args: Args,
     shutdown: BoxFuture<'static, ()>,
 ) -> anyhow::Result<()> {
@@ -86,7 +86,7 @@ async fn hold_lease_and_operate(
         cluster_namespaces: args.cluster_namespaces(),
         default_image: args.default_image.clone(),
     };
-    let brokers = Arc::new(Tonic::default());
+    let brokers = Arc::new(GrpcBrokers::default());
     let outcome = loop {
         tokio::select! {
             () = lease.acquire() => {}
@@ -101,7 +101,7 @@ async fn hold_lease_and_operate(
             brokers.clone(),
             metrics.clone(),
         );
-        let ended = operate_under(&lease, context, shutdown.clone()).await;
+        let ended = run_while_leader(&lease, context, shutdown.clone()).await;
         metrics.leader.set(0);
         match ended {
             ControlFlow::Break(outcome) => break outcome,
@@ -116,26 +116,26 @@ async fn hold_lease_and_operate(
 }
 
 /// Runs the controllers until the Lease is lost (`Continue`) or the process must exit (`Break`).
-async fn operate_under(
+async fn run_while_leader(
     lease: &Lease,
     context: Arc<Context>,
     shutdown: impl Future<Output = ()>,
 ) -> ControlFlow<anyhow::Result<()>> {
     let (stop, stopped) = watch::channel(false);
-    let mut operating = tokio::spawn(operate(context, stopped));
-    let keeping = lease.keep(lease::boot_time);
-    tokio::pin!(keeping);
+    let mut operating = tokio::spawn(run_controllers(context, stopped));
+    let renewal = lease.keep_renewing(lease::boot_time);
+    tokio::pin!(renewal);
     let ended = tokio::select! {
         () = shutdown => {
             stop.send_replace(true);
             // Keep renewing the Lease while in-flight reconciliations finish.
             tokio::select! {
                 _ = tokio::time::timeout(STOP_TIMEOUT, &mut operating) => {}
-                () = &mut keeping => {}
+                () = &mut renewal => {}
             }
             ControlFlow::Break(Ok(()))
         }
-        () = &mut keeping => ControlFlow::Continue(()),
+        () = &mut renewal => ControlFlow::Continue(()),
         ended = &mut operating => ControlFlow::Break(Err(anyhow::anyhow!("a controller exited unexpectedly: {ended:?}"))),
     };
     operating.abort();
@@ -145,28 +145,28 @@ async fn operate_under(
     ended
 }
 
-async fn operate(context: Arc<Context>, stopped: watch::Receiver<bool>) {
-    let (mut follower, woken_topics) = Follower::new(context.clone());
+async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) {
+    let (mut triggers, woken_topics) = Triggers::new(context.clone());
     let namespaces = context.settings.cluster_namespaces.iter();
     let watches: Vec<_> = namespaces
-        .map(|namespace| follower.watch(namespace))
+        .map(|namespace| triggers.watch(namespace))
         .collect();
-    let following = follower.run(context.directory.changes());
+    let following = triggers.run(context.directory.changes());
     let clusters = watches
         .into_iter()
         .map(|watch| cluster::run(context.clone(), watch, stopped.clone()));
     let clusters = join_all(clusters);
     let topics = topic::run(context.clone(), woken_topics, stopped.clone());
-    let beside = async {
+    let background_tasks = async {
         tokio::select! {
             _ = join(following, finalizers::release_not_operated(&context)) => {}
-            () = until(stopped) => {}
+            () = wait_for_stop(stopped) => {}
         }
     };
-    futures::join!(clusters, topics, beside);
+    futures::join!(clusters, topics, background_tasks);
 }
 
 /// Completes when shutdown is signalled.
-pub(crate) async fn until(mut stopped: watch::Receiver<bool>) {
+pub(crate) async fn wait_for_stop(mut stopped: watch::Receiver<bool>) {
     drop(stopped.wait_for(|stopped| *stopped).await);
 }

@@ -15,7 +15,7 @@ use tower::{Layer, Service};
 
 /// Labels of the reconciliation counter.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-pub struct Outcome {
+pub struct ReconcileLabels {
     /// `Cluster` or `Topic`.
     pub kind: &'static str,
     /// `ok` or `error`.
@@ -33,7 +33,7 @@ pub struct RequestLabels {
 /// All metrics of the operator.
 #[derive(Clone, Debug, Default)]
 pub struct Metrics {
-    pub reconciliations: Family<Outcome, Counter>,
+    pub reconciliations: Family<ReconcileLabels, Counter>,
     /// Duration of reconciliations.
     pub duration: Arc<DurationHistogram>,
     /// 1 while this operator holds the lease.
@@ -54,12 +54,12 @@ impl Default for DurationHistogram {
 
 impl Metrics {
     /// Records a reconciliation.
-    pub(crate) fn reconciled(&self, kind: &'static str, ok: bool, took: Duration) {
+    pub(crate) fn record_reconciliation(&self, kind: &'static str, ok: bool, elapsed: Duration) {
         let result = if ok { "ok" } else { "error" };
         self.reconciliations
-            .get_or_create(&Outcome { kind, result })
+            .get_or_create(&ReconcileLabels { kind, result })
             .inc();
-        self.duration.0.observe(took.as_secs_f64());
+        self.duration.0.observe(elapsed.as_secs_f64());
     }
 
     /// Creates the metrics and registers them.

@@ -3,7 +3,7 @@
 #[path = "../../broker/tests/chart/mod.rs"]
 mod chart;
 
-use headwater_operator::metrics::{Metrics, Outcome, RequestLabels};
+use headwater_operator::metrics::{Metrics, ReconcileLabels, RequestLabels};
 use prometheus_client::encoding::text::encode;
 use prometheus_client::registry::Registry;
 use serde::Deserialize as _;
@@ -29,7 +29,7 @@ fn named<'a>(list: &'a Value, name: &str) -> &'a Value {
 fn the_chart_uses_only_metrics_and_labels_that_the_operator_exposes() {
     let mut registry = Registry::default();
     let metrics = Metrics::register(&mut registry);
-    let outcome = Outcome {
+    let outcome = ReconcileLabels {
         kind: "Topic",
         result: "error",
     };
@@ -73,7 +73,7 @@ fn the_pod_monitor_finds_broker_pods_and_their_cluster() {
 }
 
 #[test]
-fn the_ingress_and_the_gateway_lead_to_the_grpc_port() {
+fn the_ingress_and_the_gateway_route_to_the_grpc_port() {
     let service = demo(CHILDREN, "Service");
     let grpc = (
         &service["metadata"]["name"],

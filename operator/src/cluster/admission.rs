@@ -4,7 +4,7 @@
 use headwater_crds::{Cluster, Readiness, Reason};
 use serde_json::Value;
 
-use super::dereference::Found;
+use super::dereference::ObservedState;
 use super::validate::{self, ValidCluster};
 use super::{Error, build, fields};
 use crate::apply;
@@ -15,15 +15,15 @@ use crate::context::Context;
 pub(super) async fn admit(
     context: &Context,
     cluster: &Cluster,
-    found: &Found,
+    observed: &ObservedState,
 ) -> Result<ValidCluster, Readiness> {
-    let valid = validate::validate(cluster, found, &context.settings)?;
-    check_configuration(context, cluster, &valid, found).await?;
+    let valid = validate::validate(cluster, observed, &context.settings)?;
+    check_configuration(context, cluster, &valid, observed).await?;
     let last_valid = cluster.last_valid_spec();
-    let is_running = last_valid.is_some() || found.stateful_set.is_some();
+    let is_running = last_valid.is_some() || observed.stateful_set.is_some();
     if is_running && last_valid.as_ref() != Some(&cluster.spec) {
-        let tried = dry_run(context, cluster, &valid, found).await;
-        tried.map_err(|error| match error {
+        let result = dry_run(context, cluster, &valid, observed).await;
+        result.map_err(|error| match error {
             Error::Kubernetes(kube::Error::Api(status)) if status.code == 422 => {
                 Readiness::Stalled {
                     reason: Reason::InvalidSpec,
@@ -41,12 +41,12 @@ async fn check_configuration(
     context: &Context,
     cluster: &Cluster,
     valid: &ValidCluster,
-    found: &Found,
+    observed: &ObservedState,
 ) -> Result<(), Readiness> {
-    let is_applied = found.stateful_set.as_ref().is_some_and(|set| {
+    let is_applied = observed.stateful_set.as_ref().is_some_and(|set| {
         let memory = build::memory_of(set).zip(valid.limits.get("memory"));
         build::configuration_of(set) == Some(&build::digest(&valid.configuration))
-            && memory.is_some_and(|(is, shall)| apply::is_same_amount(is, shall))
+            && memory.is_some_and(|(actual, desired)| apply::is_same_amount(actual, desired))
     });
     if is_applied {
         return Ok(());
@@ -55,8 +55,8 @@ async fn check_configuration(
         reason: Reason::InvalidConfiguration,
         message: format!("the broker would not start with this configuration: {problems}"),
     };
-    let answering = found.slots.iter().find(|slot| slot.broker.is_some());
-    if let Some(endpoint) = answering.and_then(|slot| slot.endpoint.as_ref()) {
+    let reachable = observed.slots.iter().find(|slot| slot.broker.is_some());
+    if let Some(endpoint) = reachable.and_then(|slot| slot.endpoint.as_ref()) {
         let configuration = valid.configuration_with_memory();
         match context
             .brokers
@@ -65,7 +65,8 @@ async fn check_configuration(
         {
             Ok(problems) if problems.is_empty() => return Ok(()),
             Ok(problems) => {
-                let problems = fields::of_settings(&problems.join("; "), &cluster.spec.config);
+                let problems =
+                    fields::translate_settings(&problems.join("; "), &cluster.spec.config);
                 return Err(rejected(&problems));
             }
             Err(BrokerError::Unreachable(why)) => {
@@ -94,11 +95,11 @@ async fn dry_run(
     context: &Context,
     cluster: &Cluster,
     valid: &ValidCluster,
-    found: &Found,
+    observed: &ObservedState,
 ) -> Result<(), Error> {
     let mut set = build::stateful_set(cluster, valid, &cluster.spec.storage.size.0);
     // Claim templates are immutable. Changing them requires replacing the StatefulSet.
-    let running = found
+    let running = observed
         .stateful_set
         .as_ref()
         .and_then(|set| set.spec.as_ref());
@@ -106,7 +107,7 @@ async fn dry_run(
         new.volume_claim_templates
             .clone_from(&running.volume_claim_templates);
     }
-    let mut children: Vec<Value> = build::around_the_pod(cluster, valid)?;
+    let mut children: Vec<Value> = build::supporting_resources(cluster, valid)?;
     children.push(serde_json::to_value(set)?);
     for child in &children {
         apply::dry_run(&context.client, cluster, child).await?;

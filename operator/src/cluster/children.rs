@@ -4,10 +4,10 @@ use headwater_crds::{Cluster, Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use kube::api::{Api, DeleteParams};
 
-use super::dereference::Found;
+use super::dereference::ObservedState;
 use super::validate::ValidCluster;
 use super::{Error, build, claims, disk};
-use crate::apply::{self, Ensured};
+use crate::apply::{self, ApplyOutcome};
 use crate::context::Context;
 
 /// Applies every child except the disruption budget. Returns the StatefulSet, or a `Readiness` that
@@ -16,12 +16,12 @@ pub(super) async fn ensure_all(
     context: &Context,
     cluster: &Cluster,
     valid: &ValidCluster,
-    found: &Found,
+    observed: &ObservedState,
     claim_size: &str,
 ) -> Result<Result<StatefulSet, Readiness>, Error> {
-    for child in build::around_the_pod(cluster, valid)? {
-        if let Err(verdict) = ensure(context, cluster, &child).await? {
-            return Ok(Err(verdict));
+    for child in build::supporting_resources(cluster, valid)? {
+        if let Err(readiness) = ensure(context, cluster, &child).await? {
+            return Ok(Err(readiness));
         }
     }
     let replacing = Readiness::Reconciling {
@@ -29,18 +29,21 @@ pub(super) async fn ensure_all(
         message: "replacing the StatefulSet to apply the storage change; the pods keep running"
             .to_owned(),
     };
-    if let Some(set) = &found.stateful_set
-        && claims::is_another_template(set, claim_size, cluster.spec.storage.class_name.as_deref())
-        && apply::whose(set, cluster) == apply::Whose::Ours
+    if let Some(set) = &observed.stateful_set
+        && claims::template_differs(set, claim_size, cluster.spec.storage.class_name.as_deref())
+        && apply::ownership(set, cluster) == apply::Ownership::Ours
     {
         let api: Api<StatefulSet> = Api::namespaced(context.client.clone(), &valid.namespace);
         if set.metadata.deletion_timestamp.is_none() {
-            let orphan = DeleteParams::orphan().preconditions(apply::uid_of(set));
+            let orphan = DeleteParams::orphan().preconditions(apply::uid_precondition(set));
             api.delete(&valid.name, &orphan).await?;
         }
         // Unbound claims are recreated from the new template.
-        for claim in found.claims().filter(|claim| claims::is_vacant(claim)) {
-            disk::discard(context, cluster, claim).await?;
+        for claim in observed
+            .claims()
+            .filter(|claim| claims::is_unprovisioned(claim))
+        {
+            disk::delete_if_unchanged(context, cluster, claim).await?;
         }
         return Ok(Err(replacing));
     }
@@ -50,7 +53,7 @@ pub(super) async fn ensure_all(
             Ok(object) => Ok(object.try_parse().map_err(|error| {
                 kube::Error::Service(format!("the StatefulSet cannot be read: {error}").into())
             })?),
-            Err(verdict) => Err(verdict),
+            Err(readiness) => Err(readiness),
         },
     )
 }
@@ -63,15 +66,15 @@ pub(super) async fn ensure(
 ) -> Result<Result<kube::api::DynamicObject, Readiness>, Error> {
     Ok(
         match apply::ensure(&context.client, cluster, child).await? {
-            Ensured::Is(object) => Ok(*object),
-            Ensured::Taken { kind, name } => Err(Readiness::Stalled {
+            ApplyOutcome::Applied(object) => Ok(*object),
+            ApplyOutcome::NameTaken { kind, name } => Err(Readiness::Stalled {
                 reason: Reason::NameTaken,
                 message: format!(
                     "{kind} {name} exists and is not managed by this operator; delete it, or \
                      give the Cluster another name"
                 ),
             }),
-            Ensured::Leaving { kind, name } => Err(Readiness::Reconciling {
+            ApplyOutcome::PendingDeletion { kind, name } => Err(Readiness::Reconciling {
                 reason: Reason::Applying,
                 message: format!("waiting for {kind} {name} of the previous Cluster to be deleted"),
             }),

@@ -14,7 +14,7 @@ pub(super) enum Step {
     /// The volume has the desired size, or does not exist yet.
     Nothing,
     /// Change the claim's requested size.
-    Ask {
+    Resize {
         /// The current request.
         from: String,
         /// The new request.
@@ -22,19 +22,19 @@ pub(super) enum Step {
         capacity: String,
     },
     /// The claim requests the desired size, but the volume has not been expanded yet.
-    Growing { capacity: String },
+    Expanding { capacity: String },
     /// The claim requests the desired size, but the storage driver has failed to expand the volume.
     Infeasible {
         capacity: String,
         /// The driver's error message.
-        why: String,
+        cause: String,
     },
     /// Both the claim's request and the volume are larger than the desired size.
     Larger { capacity: String },
 }
 
 /// Compares a claim with the desired size. `template` is the previously desired size.
-pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, wanted: &str) -> Step {
+pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, desired: &str) -> Step {
     let requested = claim.spec.as_ref().and_then(requested).map(str::to_owned);
     let Some((requested, status)) = requested.zip(claim.status.as_ref()) else {
         return Step::Nothing;
@@ -42,29 +42,29 @@ pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, wanted
     let Some(capacity) = capacity(status) else {
         return Step::Nothing;
     };
-    let lacks = is_smaller(&capacity, wanted);
-    let given_up = given_up(status);
+    let is_too_small = is_smaller(&capacity, desired);
+    let resize_error = resize_error(status);
     // Leave a request that was set externally unchanged, unless it blocks the expansion.
     let is_ours = template.is_some_and(|size| is_same_amount(size, &requested));
-    let is_void = is_smaller(wanted, &requested)
+    let is_obsolete = is_smaller(desired, &requested)
         && is_smaller(&capacity, &requested)
-        && (is_ours || lacks && given_up.is_some());
-    if is_void || lacks && is_smaller(&requested, wanted) {
-        return Step::Ask {
+        && (is_ours || is_too_small && resize_error.is_some());
+    if is_obsolete || is_too_small && is_smaller(&requested, desired) {
+        return Step::Resize {
             from: requested,
             // Kubernetes allows lowering the request of an unfinished expansion, but only to a size
             // above the current capacity.
-            size: match lacks {
-                true => wanted.to_owned(),
+            size: match is_too_small {
+                true => desired.to_owned(),
                 false => one_byte_more(&capacity),
             },
             capacity,
         };
     }
-    match (lacks, given_up) {
-        (true, None) => Step::Growing { capacity },
-        (true, Some(why)) => Step::Infeasible { capacity, why },
-        (false, _) if is_smaller(wanted, &requested) && is_smaller(wanted, &capacity) => {
+    match (is_too_small, resize_error) {
+        (true, None) => Step::Expanding { capacity },
+        (true, Some(cause)) => Step::Infeasible { capacity, cause },
+        (false, _) if is_smaller(desired, &requested) && is_smaller(desired, &capacity) => {
             Step::Larger { capacity }
         }
         (false, _) => Step::Nothing,
@@ -78,7 +78,7 @@ pub(super) fn capacity(status: &PersistentVolumeClaimStatus) -> Option<String> {
 }
 
 /// Returns the error with which the storage driver abandoned an expansion, if any.
-fn given_up(status: &PersistentVolumeClaimStatus) -> Option<String> {
+fn resize_error(status: &PersistentVolumeClaimStatus) -> Option<String> {
     let resizing = status.allocated_resource_statuses.as_ref()?;
     let resizing = resizing.get("storage")?;
     // Named `…ResizeFailed` before Kubernetes 1.31.
@@ -86,14 +86,14 @@ fn given_up(status: &PersistentVolumeClaimStatus) -> Option<String> {
         return None;
     }
     let mut conditions = status.conditions.iter().flatten();
-    let told = conditions.find(|condition| condition.type_.ends_with("ResizeError"));
-    let told = told.and_then(|condition| condition.message.clone());
-    Some(told.unwrap_or_else(|| resizing.clone()))
+    let error = conditions.find(|condition| condition.type_.ends_with("ResizeError"));
+    let error = error.and_then(|condition| condition.message.clone());
+    Some(error.unwrap_or_else(|| resizing.clone()))
 }
 
 /// Returns whether a claim is unbound and would get an empty volume, so that it can safely be
 /// recreated.
-pub(super) fn is_vacant(claim: &PersistentVolumeClaim) -> bool {
+pub(super) fn is_unprovisioned(claim: &PersistentVolumeClaim) -> bool {
     claim.spec.as_ref().is_some_and(|spec| {
         spec.volume_name.is_none()
             && spec.selector.is_none()
@@ -115,11 +115,11 @@ fn requested(claim: &PersistentVolumeClaimSpec) -> Option<&str> {
 
 /// Returns whether a StatefulSet's claim template has a different size or class. Templates are
 /// immutable, so a change requires replacing the StatefulSet while orphaning its pods.
-pub(super) fn is_another_template(set: &StatefulSet, size: &str, class: Option<&str>) -> bool {
+pub(super) fn template_differs(set: &StatefulSet, size: &str, class: Option<&str>) -> bool {
     let Some(claim) = template(set) else {
         return false;
     };
-    let same_size = template_size(set).is_some_and(|has| is_same_amount(has, size));
+    let same_size = template_size(set).is_some_and(|current| is_same_amount(current, size));
     !same_size || claim.storage_class_name.as_deref() != class
 }
 

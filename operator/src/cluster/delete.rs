@@ -9,8 +9,8 @@ use kube::ResourceExt as _;
 use kube::api::{Api, DeleteParams, ListParams};
 use kube::runtime::controller::Action;
 
-use super::{Error, SOON, build, status};
-use crate::apply::Whose;
+use super::{Error, REQUEUE_SHORT, build, status};
+use crate::apply::Ownership;
 use crate::context::Context;
 use crate::{apply, events};
 
@@ -23,7 +23,7 @@ pub(super) async fn delete(
     let namespace = cluster.namespace().unwrap_or_default();
     context
         .directory
-        .gone((namespace.clone(), cluster.name_any()));
+        .mark_deleted((namespace.clone(), cluster.name_any()));
     if !apply::has_finalizer(cluster, CLUSTER_FINALIZER) {
         return Ok(Action::await_change());
     }
@@ -31,38 +31,38 @@ pub(super) async fn delete(
     // there.
     if cluster.spec.deletion_policy == DeletionPolicy::Delete
         && !context.is_terminating(&namespace).await
-        && let Some(pod) = remove(context, cluster).await?
+        && let Some(pod) = delete_data(context, cluster).await?
     {
-        wait(api, cluster, &pod).await?;
-        return Ok(Action::requeue(SOON));
+        report_waiting(api, cluster, &pod).await?;
+        return Ok(Action::requeue(REQUEUE_SHORT));
     }
-    apply::finalizer(api, cluster, CLUSTER_FINALIZER, false).await?;
+    apply::set_finalizer(api, cluster, CLUSTER_FINALIZER, false).await?;
     Ok(Action::await_change())
 }
 
 /// Deletes the objects that would otherwise outlive the Cluster, and only its own. Returns the name
 /// of a pod that must stop first, if any.
-async fn remove(context: &Context, cluster: &Cluster) -> Result<Option<String>, Error> {
+async fn delete_data(context: &Context, cluster: &Cluster) -> Result<Option<String>, Error> {
     let (name, namespace) = (cluster.name_any(), cluster.namespace().unwrap_or_default());
     let client = &context.client;
     let sets: Api<StatefulSet> = Api::namespaced(client.clone(), &namespace);
     let set = sets.get_opt(&name).await?;
-    let set = set.filter(|set| apply::whose(set, cluster) == Whose::Ours);
+    let set = set.filter(|set| apply::ownership(set, cluster) == Ownership::Ours);
     if let Some(set) = &set {
-        let this_one = DeleteParams::background().preconditions(apply::uid_of(set));
-        apply::or_gone(sets.delete(&name, &this_one).await)?;
+        let params = DeleteParams::background().preconditions(apply::uid_precondition(set));
+        apply::ignore_not_found(sets.delete(&name, &params).await)?;
     }
     let pods: Api<Pod> = Api::namespaced(client.clone(), &namespace);
-    let of_cluster = ListParams::default().labels(&build::selector(&name));
+    let list_params = ListParams::default().labels(&build::selector(&name));
     let slots: Vec<String> = build::pod_names(&name).collect();
-    let mut running = pods.list(&of_cluster).await?.items;
-    running.retain(|pod| build::is_of_cluster(pod, &name) && slots.contains(&pod.name_any()));
+    let mut running = pods.list(&list_params).await?.items;
+    running.retain(|pod| build::belongs_to_cluster(pod, &name) && slots.contains(&pod.name_any()));
     // No controller stops orphaned pods.
     let is_orphan =
         |pod: &&Pod| pod.owner_references().is_empty() && pod.metadata.deletion_timestamp.is_none();
     for pod in running.iter().filter(is_orphan) {
         let uid = pod.uid().unwrap_or_default();
-        apply::or_gone(apply::evict(client, &namespace, &pod.name_any(), &uid).await)?;
+        apply::ignore_not_found(apply::evict(client, &namespace, &pod.name_any(), &uid).await)?;
     }
     if let Some(pod) = running.first() {
         return Ok(Some(pod.name_any()));
@@ -70,32 +70,32 @@ async fn remove(context: &Context, cluster: &Cluster) -> Result<Option<String>, 
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(client.clone(), &namespace);
     // A copy of a claim under another name is a user's backup.
     let is_ours = |claim: &PersistentVolumeClaim| {
-        build::is_of_cluster(claim, &name)
+        build::belongs_to_cluster(claim, &name)
             && slots
                 .iter()
                 .any(|pod| build::claim_name(pod) == claim.name_any())
     };
-    for claim in claims.list(&of_cluster).await?.into_iter().filter(is_ours) {
-        let this_one = DeleteParams::default().preconditions(apply::uid_of(&claim));
-        apply::or_gone(claims.delete(&claim.name_any(), &this_one).await)?;
+    for claim in claims.list(&list_params).await?.into_iter().filter(is_ours) {
+        let params = DeleteParams::default().preconditions(apply::uid_precondition(&claim));
+        apply::ignore_not_found(claims.delete(&claim.name_any(), &params).await)?;
         let note = format!("deleted claim {} and all its records", claim.name_any());
         events::normal(context, cluster, "ClaimDeleted", note).await;
     }
     let secrets: Api<Secret> = Api::namespaced(client.clone(), &namespace);
     let secret = secrets.get_opt(&status::secret_name(cluster)).await?;
-    if let Some(secret) = secret.filter(|secret| build::is_of_cluster(secret, &name)) {
-        let this_one = DeleteParams::default().preconditions(apply::uid_of(&secret));
-        apply::or_gone(secrets.delete(&secret.name_any(), &this_one).await)?;
+    if let Some(secret) = secret.filter(|secret| build::belongs_to_cluster(secret, &name)) {
+        let params = DeleteParams::default().preconditions(apply::uid_precondition(&secret));
+        apply::ignore_not_found(secrets.delete(&secret.name_any(), &params).await)?;
     }
     Ok(None)
 }
 
-async fn wait(api: &Api<Cluster>, cluster: &Cluster, pod: &str) -> Result<(), Error> {
-    let verdict = Readiness::Reconciling {
+async fn report_waiting(api: &Api<Cluster>, cluster: &Cluster, pod: &str) -> Result<(), Error> {
+    let readiness = Readiness::Reconciling {
         reason: Reason::Deleting,
         message: format!("waiting for pod {pod} to stop before deleting its claim"),
     };
-    let new = status::with_verdict(cluster, &verdict);
-    apply::status(api, cluster, cluster.status.as_ref(), &new).await?;
+    let new = status::with_readiness(cluster, &readiness);
+    apply::update_status(api, cluster, cluster.status.as_ref(), &new).await?;
     Ok(())
 }

@@ -25,7 +25,7 @@ const DESCRIBE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The observed state of a Cluster.
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct ObservedState {
     pub(super) secret: Option<InternalSecret>,
     /// Keys with non-empty values in the tier's credentials Secret. `None` if the Secret does not
     /// exist or the spec names none.
@@ -45,7 +45,7 @@ pub(super) struct Found {
     pub(super) bucket: Option<String>,
 }
 
-impl Found {
+impl ObservedState {
     /// Returns the self-descriptions of the brokers that responded.
     pub(super) fn brokers(&self) -> impl Iterator<Item = &GetBrokerResponse> {
         self.slots.iter().filter_map(|slot| slot.broker.as_ref())
@@ -73,22 +73,22 @@ impl Found {
     /// Returns the image to keep unless the spec overrides it: the one in the status, or the
     /// running one if the resource was never reconciled (it was restored without its status).
     pub(super) fn pinned_image(&self, status: Option<&ClusterStatus>) -> Option<String> {
-        let judged = status.is_some_and(|status| status.observed_generation.is_some());
-        let running = self.stateful_set.as_ref().filter(|_| !judged);
-        let named = status.and_then(|status| status.image.clone());
-        named.or_else(|| running.and_then(build::image_of))
+        let is_reconciled = status.is_some_and(|status| status.observed_generation.is_some());
+        let running = self.stateful_set.as_ref().filter(|_| !is_reconciled);
+        let recorded = status.and_then(|status| status.image.clone());
+        recorded.or_else(|| running.and_then(build::image_of))
     }
 
     /// Returns whether all responding brokers have disks of a different cluster. No Topic may be
     /// reconciled against them.
-    pub(super) fn is_another_cluster(&self) -> bool {
+    pub(super) fn is_foreign_cluster(&self) -> bool {
         self.brokers().next().is_some() && self.brokers().all(|broker| self.is_foreign(broker))
     }
 
     fn is_foreign(&self, broker: &GetBrokerResponse) -> bool {
-        let known = self.secret.as_ref().filter(|secret| secret.formed);
-        let known = known.and_then(|secret| secret.cluster_id.as_ref());
-        known.is_some_and(|known| *known != broker.cluster_id)
+        let expected_id = self.secret.as_ref().filter(|secret| secret.formed);
+        let expected_id = expected_id.and_then(|secret| secret.cluster_id.as_ref());
+        expected_id.is_some_and(|expected_id| *expected_id != broker.cluster_id)
     }
 }
 
@@ -128,7 +128,10 @@ impl InternalSecret {
 }
 
 /// Reads the observed state from the API server and the brokers.
-pub(super) async fn dereference(context: &Context, cluster: &Cluster) -> kube::Result<Found> {
+pub(super) async fn dereference(
+    context: &Context,
+    cluster: &Cluster,
+) -> kube::Result<ObservedState> {
     let namespace = cluster.namespace().unwrap_or_default();
     let name = cluster.name_any();
     let client = &context.client;
@@ -136,21 +139,21 @@ pub(super) async fn dereference(context: &Context, cluster: &Cluster) -> kube::R
     let sets: Api<StatefulSet> = Api::namespaced(client.clone(), &namespace);
     let pods: Api<Pod> = Api::namespaced(client.clone(), &namespace);
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(client.clone(), &namespace);
-    let of_cluster = ListParams::default().labels(&build::selector(&name));
+    let list_params = ListParams::default().labels(&build::selector(&name));
     let secret_name = internal_secret_name(&name);
     let (secret, tier_secret, stateful_set, pods, claims) = futures::try_join!(
         secrets.get_opt(&secret_name),
         tier_secret(&secrets, cluster),
         sets.get_opt(&name),
-        pods.list(&of_cluster),
-        claims.list(&of_cluster),
+        pods.list(&list_params),
+        claims.list(&list_params),
     )?;
     let secret = secret.as_ref().map(InternalSecret::read);
     let tier_keys = tier_secret.as_ref().map(keys_with_values);
     let slots = slots(cluster, pods.items, claims.items).into_iter();
-    let is_alone = slots.len() == 1;
-    let slots = slots.map(|slot| look_into(context, is_alone, secret.as_ref(), slot));
-    let mut found = Found {
+    let is_single_broker = slots.len() == 1;
+    let slots = slots.map(|slot| inspect_slot(context, is_single_broker, secret.as_ref(), slot));
+    let mut observed = ObservedState {
         slots: try_join_all(slots).await?,
         secret,
         tier_keys,
@@ -159,20 +162,20 @@ pub(super) async fn dereference(context: &Context, cluster: &Cluster) -> kube::R
             .status
             .as_ref()
             .and_then(|status| status.tier.clone()),
-        ..Found::default()
+        ..ObservedState::default()
     };
-    found.placement = placement::finding(context, cluster, &found.slots).await;
-    ask_quorum(context, &mut found).await;
-    if let Some(serving) = found.serving.first() {
-        found.findings = findings::of_all(context, &found.serving, &cluster.spec.config)
+    observed.placement = placement::finding(context, cluster, &observed.slots).await;
+    query_quorum(context, &mut observed).await;
+    if let Some(serving) = observed.serving.first() {
+        observed.findings = findings::collect(context, &observed.serving, &cluster.spec.config)
             .await
             .ok();
-        if found.bucket.is_none() && may_have_tier(cluster) {
+        if observed.bucket.is_none() && may_have_tier(cluster) {
             let url = context.brokers.tier(serving).await.ok().flatten();
-            found.bucket = url.map(|url| headwater_crds::bucket_of(&url));
+            observed.bucket = url.map(|url| headwater_crds::bucket_of(&url));
         }
     }
-    Ok(found)
+    Ok(observed)
 }
 
 /// Groups pods and claims into slots by ordinal.
@@ -182,13 +185,13 @@ fn slots(
     mut claims: Vec<PersistentVolumeClaim>,
 ) -> Vec<Slot> {
     let slot = |name: String| {
-        let claim = named(&mut claims, &build::claim_name(&name));
+        let claim = take_by_name(&mut claims, &build::claim_name(&name));
         let uid = claim.as_ref().and_then(|claim| claim.uid());
         let mut known = cluster.status.iter().flat_map(|status| &status.brokers);
         let known = known.find(|known| known.pod == name && known.claim_uid == uid);
         Slot {
-            known: known.cloned().unwrap_or_default(),
-            pod: named(&mut pods, &name),
+            last_status: known.cloned().unwrap_or_default(),
+            pod: take_by_name(&mut pods, &name),
             claim,
             name,
             ..Slot::default()
@@ -206,13 +209,13 @@ fn slots(
 }
 
 /// Fills in the node and broker state of a slot.
-async fn look_into(
+async fn inspect_slot(
     context: &Context,
-    is_alone: bool,
+    is_single_broker: bool,
     secret: Option<&InternalSecret>,
     mut slot: Slot,
 ) -> kube::Result<Slot> {
-    if !is_alone {
+    if !is_single_broker {
         slot.node = node(context, &slot).await?;
         slot.stranded = stranded(context, &slot).await;
     }
@@ -223,34 +226,34 @@ async fn look_into(
     let endpoint = BrokerEndpoint { address, secret };
     let described =
         tokio::time::timeout(DESCRIBE_TIMEOUT, context.brokers.describe(&endpoint)).await;
-    let slow = |_| {
+    let timed_out = |_| {
         Err(BrokerError::Unreachable(format!(
             "no response within {DESCRIBE_TIMEOUT:?}"
         )))
     };
-    match described.unwrap_or_else(slow) {
+    match described.unwrap_or_else(timed_out) {
         Ok(broker) if broker.node_name == slot.name => slot.broker = Some(broker),
         Ok(other) => {
-            let why = format!("its address now belongs to pod {}", other.node_name);
-            slot.silence = Some(BrokerError::Unreachable(why));
+            let cause = format!("its address now belongs to pod {}", other.node_name);
+            slot.describe_error = Some(BrokerError::Unreachable(cause));
         }
-        Err(error) => slot.silence = Some(error),
+        Err(error) => slot.describe_error = Some(error),
     }
     slot.endpoint = Some(endpoint);
     Ok(slot)
 }
 
 async fn node(context: &Context, slot: &Slot) -> kube::Result<Node> {
-    let before = slot.known.node.as_ref();
+    let last_node = slot.last_status.node.as_ref();
     if let Some(zone) = slot
-        .known
+        .last_status
         .zone
         .as_ref()
-        .filter(|_| slot.node_name() == before)
+        .filter(|_| slot.node_name() == last_node)
     {
         return Ok(Node::InZone(zone.clone()));
     }
-    let Some(name) = slot.node_name().or(before) else {
+    let Some(name) = slot.node_name().or(last_node) else {
         return Ok(Node::Unknown);
     };
     match placement::nodes(context).get_metadata_opt(name).await {
@@ -259,7 +262,7 @@ async fn node(context: &Context, slot: &Slot) -> kube::Result<Node> {
             Ok(zone.map_or(Node::Unknown, Node::InZone))
         }
         Ok(None) => Ok(Node::Deleted),
-        Err(kube::Error::Api(refusal)) if refusal.code == 403 => {
+        Err(kube::Error::Api(rejection)) if rejection.code == 403 => {
             tracing::warn!(
                 node = name,
                 "cannot assign racks to brokers: the operator needs permission to get nodes"
@@ -274,19 +277,19 @@ async fn stranded(context: &Context, slot: &Slot) -> Option<Stranded> {
     slot.unschedulable()
         .filter(|_| slot.node == Node::Deleted)?;
     let volume = slot.claim.as_ref()?.spec.as_ref()?.volume_name.as_ref()?;
-    Some(volume::classify(context, volume, slot.known.node.as_ref()?).await)
+    Some(volume::classify(context, volume, slot.last_status.node.as_ref()?).await)
 }
 
 /// Finds the serving brokers, and moves the first one with a current view of the quorum to the
 /// front.
-async fn ask_quorum(context: &Context, found: &mut Found) {
-    let serves = |slot: &&Slot| {
+async fn query_quorum(context: &Context, observed: &mut ObservedState) {
+    let is_serving = |slot: &&Slot| {
         slot.broker_if(BrokerState::Serving)
-            .is_some_and(|broker| !found.is_foreign(broker))
+            .is_some_and(|broker| !observed.is_foreign(broker))
     };
-    let serving = found.slots.iter().filter(serves);
+    let serving = observed.slots.iter().filter(is_serving);
     let serving: Vec<&Slot> = serving.collect();
-    found.serving = serving
+    observed.serving = serving
         .iter()
         .filter_map(|slot| slot.endpoint.clone())
         .collect();
@@ -298,11 +301,11 @@ async fn ask_quorum(context: &Context, found: &mut Found) {
                 .iter()
                 .all(|slot| slot.member(quorum).is_some() || slot.is_retired(quorum))
     };
-    for index in 0..found.serving.len() {
-        let answer = context.brokers.members(&found.serving[index]).await;
-        found.quorum = answer.ok().filter(is_current);
-        if found.quorum.is_some() {
-            return found.serving.swap(0, index);
+    for index in 0..observed.serving.len() {
+        let response = context.brokers.members(&observed.serving[index]).await;
+        observed.quorum = response.ok().filter(is_current);
+        if observed.quorum.is_some() {
+            return observed.serving.swap(0, index);
         }
     }
 }
@@ -310,11 +313,11 @@ async fn ask_quorum(context: &Context, found: &mut Found) {
 /// Returns whether a broker may have a tier: the spec sets one, or may have done so before its
 /// latest change.
 fn may_have_tier(cluster: &Cluster) -> bool {
-    let judged = cluster
+    let observed_generation = cluster
         .status
         .as_ref()
         .and_then(|status| status.observed_generation);
-    cluster.spec.tier.is_some() || judged != cluster.metadata.generation
+    cluster.spec.tier.is_some() || observed_generation != cluster.metadata.generation
 }
 
 /// Gets the tier's credentials Secret by name, if the spec refers to one. Only the broker uses its
@@ -333,11 +336,11 @@ fn keys_with_values(secret: &Secret) -> BTreeSet<String> {
     filled.map(|(key, _)| key.clone()).collect()
 }
 
-fn named<K: kube::ResourceExt>(objects: &mut Vec<K>, name: &str) -> Option<K> {
-    let at = objects
+fn take_by_name<K: kube::ResourceExt>(objects: &mut Vec<K>, name: &str) -> Option<K> {
+    let index = objects
         .iter()
         .position(|object| object.name_any() == name)?;
-    Some(objects.swap_remove(at))
+    Some(objects.swap_remove(index))
 }
 
 /// Returns the address of a running pod's internal listener.

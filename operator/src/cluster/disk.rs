@@ -8,25 +8,25 @@ use kube::api::{Api, DeleteParams, Patch, PatchParams, Preconditions};
 use serde_json::json;
 
 use super::claims::{self, Step};
-use super::dereference::Found;
+use super::dereference::ObservedState;
 use super::{Error, members};
 use crate::context::Context;
 use crate::{apply, events};
 
 /// The result of resizing the disks.
-pub(super) struct Disk {
+pub(super) struct ResizeOutcome {
     /// The size for the StatefulSet's claim template.
     pub(super) template: String,
     /// The condition to report, if any.
-    verdict: Option<Readiness>,
+    readiness: Option<Readiness>,
 }
 
-impl Disk {
+impl ResizeOutcome {
     /// Combines this result with that of the rest of the Cluster. A disk that cannot be expanded
     /// always stalls the Cluster. An expansion in progress keeps an otherwise ready Cluster from
     /// being `Ready`.
-    pub(super) fn judge(self, other: Readiness) -> Readiness {
-        match (self.verdict, other) {
+    pub(super) fn combine(self, other: Readiness) -> Readiness {
+        match (self.readiness, other) {
             (None, other) => other,
             (Some(Readiness::Ready { message: note }), Readiness::Ready { message }) => {
                 Readiness::Ready {
@@ -47,21 +47,24 @@ impl Disk {
 pub(super) async fn resize(
     context: &Context,
     cluster: &Cluster,
-    found: &Found,
-) -> Result<Disk, Error> {
-    let rank = |disk: &Disk| match disk.verdict {
+    observed: &ObservedState,
+) -> Result<ResizeOutcome, Error> {
+    let rank = |disk: &ResizeOutcome| match disk.readiness {
         None => 0,
         Some(Readiness::Ready { .. }) => 1,
         Some(Readiness::Reconciling { .. }) => 2,
         Some(Readiness::Stalled { .. }) => 3,
     };
-    let template = found.stateful_set.as_ref().and_then(claims::template_size);
-    let mut worst = Disk {
+    let template = observed
+        .stateful_set
+        .as_ref()
+        .and_then(claims::template_size);
+    let mut worst = ResizeOutcome {
         template: cluster.spec.storage.size.0.clone(),
-        verdict: None,
+        readiness: None,
     };
     // A claim without a pod would never finish expanding.
-    let (slots, _) = found.split(members::pods(cluster, found));
+    let (slots, _) = observed.split(members::pods(cluster, observed));
     for claim in slots.iter().filter_map(|slot| slot.claim.as_ref()) {
         let disk = resize_claim(context, cluster, claim, template).await?;
         worst = std::cmp::max_by_key(disk, worst, rank);
@@ -74,46 +77,46 @@ async fn resize_claim(
     cluster: &Cluster,
     claim: &PersistentVolumeClaim,
     template: Option<&str>,
-) -> Result<Disk, Error> {
-    let wanted = &cluster.spec.storage.size.0;
+) -> Result<ResizeOutcome, Error> {
+    let desired = &cluster.spec.storage.size.0;
     let name = claim.name_any();
-    let disk = |verdict| Disk {
-        template: wanted.clone(),
-        verdict,
+    let disk = |readiness| ResizeOutcome {
+        template: desired.clone(),
+        readiness,
     };
-    let growing = |capacity: &str| Readiness::Reconciling {
+    let expanding = |capacity: &str| Readiness::Reconciling {
         reason: Reason::ResizingClaim,
-        message: format!("claim {name} is being expanded from {capacity} to {wanted}"),
+        message: format!("claim {name} is being expanded from {capacity} to {desired}"),
     };
-    let refused = |capacity: &str, why: &str| {
+    let rejected = |capacity: &str, cause: &str| {
         let spec = claim.spec.as_ref();
         let class = spec.and_then(|spec| spec.storage_class_name.as_deref());
         let class = class.unwrap_or_default();
         Readiness::Stalled {
             reason: Reason::ClaimNotResizable,
             message: format!(
-                "claim {name} cannot be expanded from {capacity} to {wanted}: {why}; set \
+                "claim {name} cannot be expanded from {capacity} to {desired}: {cause}; set \
                  spec.storage.size back to {capacity}, or enable allowVolumeExpansion in \
                  StorageClass {class}"
             ),
         }
     };
-    let (from, size, capacity) = match claims::plan(claim, template, wanted) {
+    let (from, size, capacity) = match claims::plan(claim, template, desired) {
         Step::Nothing => return Ok(disk(None)),
-        Step::Growing { capacity } => return Ok(disk(Some(growing(&capacity)))),
-        Step::Infeasible { capacity, why } => return Ok(disk(Some(refused(&capacity, &why)))),
+        Step::Expanding { capacity } => return Ok(disk(Some(expanding(&capacity)))),
+        Step::Infeasible { capacity, cause } => return Ok(disk(Some(rejected(&capacity, &cause)))),
         Step::Larger { capacity } => {
             let message =
                 format!("claim {name} keeps its {capacity} because volumes cannot shrink");
             return Ok(disk(Some(Readiness::Ready { message })));
         }
-        Step::Ask {
+        Step::Resize {
             from,
             size,
             capacity,
         } => (from, size, capacity),
     };
-    let grows = size == *wanted;
+    let is_expansion = size == *desired;
     let patch = json!({"spec": {"resources": {"requests": {"storage": size}}}});
     let (parameters, patch) = (PatchParams::default(), Patch::Merge(patch));
     match claims_of(context, cluster)
@@ -121,43 +124,45 @@ async fn resize_claim(
         .await
     {
         Ok(_) => {
-            let reason = match grows {
+            let reason = match is_expansion {
                 true => "ClaimGrown",
                 false => "GrowthTakenBack",
             };
             let note = format!("changed the storage request of claim {name} from {from} to {size}");
             events::normal(context, cluster, reason, note).await;
-            Ok(disk(grows.then(|| growing(&capacity))))
+            Ok(disk(is_expansion.then(|| expanding(&capacity))))
         }
-        Err(kube::Error::Api(refusal)) if matches!(refusal.code, 403 | 422) => Ok(match grows {
-            true => Disk {
-                template: from,
-                verdict: Some(refused(&capacity, &refusal.message)),
-            },
-            // The volume is large enough. Its claim keeps the larger request.
-            false => disk(None),
-        }),
+        Err(kube::Error::Api(rejection)) if matches!(rejection.code, 403 | 422) => {
+            Ok(match is_expansion {
+                true => ResizeOutcome {
+                    template: from,
+                    readiness: Some(rejected(&capacity, &rejection.message)),
+                },
+                // The volume is large enough. Its claim keeps the larger request.
+                false => disk(None),
+            })
+        }
         Err(error) => Err(error.into()),
     }
 }
 
 /// Deletes a claim unless it has changed since it was read, since it may have been bound. Returns
 /// whether it was deleted.
-pub(super) async fn discard(
+pub(super) async fn delete_if_unchanged(
     context: &Context,
     cluster: &Cluster,
     claim: &PersistentVolumeClaim,
 ) -> Result<bool, Error> {
     let unchanged = Preconditions {
         resource_version: claim.resource_version(),
-        ..apply::uid_of(claim)
+        ..apply::uid_precondition(claim)
     };
     let parameters = DeleteParams::default().preconditions(unchanged);
     match claims_of(context, cluster)
         .delete(&claim.name_any(), &parameters)
         .await
     {
-        Err(kube::Error::Api(refusal)) if matches!(refusal.code, 404 | 409) => Ok(false),
+        Err(kube::Error::Api(rejection)) if matches!(rejection.code, 404 | 409) => Ok(false),
         deleted => Ok(deleted.map(|_| true)?),
     }
 }

@@ -5,11 +5,11 @@ use headwater_crds::{Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::change_members_request::Change;
 use kube::ResourceExt as _;
 
-use super::dereference::Found;
+use super::dereference::ObservedState;
 use super::restart::{self, Eviction};
 use super::slot::Slot;
 use super::{Error, build, children, observe};
-use crate::apply::{self, Whose};
+use crate::apply::{self, Ownership};
 use crate::context::Context;
 use crate::events;
 
@@ -17,7 +17,7 @@ use crate::events;
 pub(super) async fn evict(
     context: &Context,
     cluster: &Cluster,
-    found: &Found,
+    observed: &ObservedState,
     eviction: &Eviction,
 ) -> Result<Readiness, Error> {
     let Eviction {
@@ -33,26 +33,26 @@ pub(super) async fn evict(
         })
     };
     if let Some(broker) = *token_for {
-        let at = found
+        let endpoint = observed
             .serving
             .first()
             .expect("a serving broker returned the members");
         if let Err(error) = context
             .brokers
-            .change_members(at, Change::TakeToken(broker))
+            .change_members(endpoint, Change::TakeToken(broker))
             .await
         {
             return restarting(format!("pod {pod} is waiting to restart: {error}"));
         }
     }
     // The budget also applies to the operator, unless the pod is not ready.
-    if found
+    if observed
         .slots
         .iter()
         .any(|slot| slot.name == *pod && slot.is_ready())
-        && let Some(verdict) = set_budget(context, cluster, found, true).await?
+        && let Some(readiness) = set_budget(context, cluster, observed, true).await?
     {
-        return Ok(verdict);
+        return Ok(readiness);
     }
     let namespace = cluster.namespace().unwrap_or_default();
     match apply::evict(&context.client, &namespace, pod, uid).await {
@@ -62,18 +62,18 @@ pub(super) async fn evict(
             restarting(note)
         }
         // The pod has already been replaced. The next reconciliation will see the new one.
-        Err(kube::Error::Api(refusal)) if matches!(refusal.code, 404 | 409) => {
+        Err(kube::Error::Api(rejection)) if matches!(rejection.code, 404 | 409) => {
             restarting(format!("pod {pod} is being replaced"))
         }
         // 500: more than one disruption budget covers the pod.
-        Err(kube::Error::Api(refusal)) if matches!(refusal.code, 429 | 500) => {
+        Err(kube::Error::Api(rejection)) if matches!(rejection.code, 429 | 500) => {
             Ok(Readiness::Reconciling {
                 reason: Reason::EvictionRefused,
                 message: format!(
                     "pod {pod} must be recreated to apply a change, but its eviction was \
                      rejected: {}; the operator will retry, and `kubectl get \
                      poddisruptionbudgets` shows which budget blocks it",
-                    refusal.message
+                    rejection.message
                 ),
             })
         }
@@ -84,58 +84,59 @@ pub(super) async fn evict(
 /// Finishes a reconciliation that ended with `reason`: returns an unneeded token, and sets the
 /// budget to allow the evictions that the quorum would allow. Returns a `Readiness` if the budget
 /// cannot be written.
-pub(super) async fn guard(
+pub(super) async fn update_budget(
     context: &Context,
     cluster: &Cluster,
-    found: &Found,
+    observed: &ObservedState,
     reason: Reason,
 ) -> Result<Option<Readiness>, Error> {
-    let set = found.stateful_set.as_ref();
-    let Some(set) = set.filter(|set| apply::whose(*set, cluster) == Whose::Ours) else {
+    let set = observed.stateful_set.as_ref();
+    let Some(set) = set.filter(|set| apply::ownership(*set, cluster) == Ownership::Ours) else {
         return Ok(None);
     };
     // The eviction will be retried with the same token and budget.
     if reason == Reason::EvictionRefused {
         return Ok(None);
     }
-    let slots = restart::slots_of(set, found);
+    let slots = restart::slots_of(set, observed);
     let is_stopping = reason == Reason::Restarting || slots.iter().any(Slot::is_pod_terminating);
-    let quorum = found.quorum.as_ref().filter(|_| !is_stopping);
-    if let Some((holder, at)) = quorum
+    let quorum = observed.quorum.as_ref().filter(|_| !is_stopping);
+    if let Some((holder, endpoint)) = quorum
         .and_then(|quorum| quorum.token_holder)
-        .zip(found.serving.first())
+        .zip(observed.serving.first())
         && let Err(error) = context
             .brokers
-            .change_members(at, Change::ReturnToken(holder))
+            .change_members(endpoint, Change::ReturnToken(holder))
             .await
     {
         return Ok(Some(Readiness::error(&error)));
     }
-    let serves =
-        |slot: &Slot, quorum| slot.waits_for_room(quorum) || observe::obstacle(slot).is_none();
-    let is_safe = quorum
-        .is_some_and(|quorum| quorum.any_may_stop && slots.iter().all(|slot| serves(slot, quorum)));
+    let is_serving =
+        |slot: &Slot, quorum| slot.is_pending_capacity(quorum) || observe::blocker(slot).is_none();
+    let is_safe = quorum.is_some_and(|quorum| {
+        quorum.any_may_stop && slots.iter().all(|slot| is_serving(slot, quorum))
+    });
     // A single broker has no peers to wait for, and must not block its node's drain forever.
     let allows_one = (is_safe || slots.len() == 1) && !slots.iter().any(Slot::is_claim_terminating);
-    set_budget(context, cluster, found, allows_one).await
+    set_budget(context, cluster, observed, allows_one).await
 }
 
 async fn set_budget(
     context: &Context,
     cluster: &Cluster,
-    found: &Found,
+    observed: &ObservedState,
     allows_one: bool,
 ) -> Result<Option<Readiness>, Error> {
     // Kubernetes counts pods that never joined as unavailable.
-    let (wanted, _) = found.split(cluster.spec.replicas);
-    let waits = |slot: &&Slot| {
-        found
+    let (desired, _) = observed.split(cluster.spec.replicas);
+    let is_pending = |slot: &&Slot| {
+        observed
             .quorum
             .as_ref()
-            .is_some_and(|quorum| slot.waits_for_room(quorum))
+            .is_some_and(|quorum| slot.is_pending_capacity(quorum))
     };
     let unavailable = match allows_one {
-        true => 1 + wanted.iter().filter(waits).count() as i32,
+        true => 1 + desired.iter().filter(is_pending).count() as i32,
         false => 0,
     };
     let budget = serde_json::to_value(build::disruption_budget(cluster, unavailable))?;

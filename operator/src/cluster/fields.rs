@@ -37,11 +37,11 @@ pub(super) type Config = BTreeMap<String, ConfigText>;
 
 /// Replaces setting names in a broker's message with Cluster fields. Settings in `spec.config` keep
 /// their names.
-pub(super) fn of_settings(text: &str, config: &Config) -> String {
-    let made = FIELDS
+pub(super) fn translate_settings(text: &str, config: &Config) -> String {
+    let generated = FIELDS
         .iter()
         .filter(|(setting, _)| !config.contains_key(*setting));
-    made.fold(text.to_owned(), |text, (setting, field)| {
+    generated.fold(text.to_owned(), |text, (setting, field)| {
         text.replace(setting, field)
     })
 }
@@ -51,17 +51,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_setting_is_called_by_the_field_that_it_is_made_from() {
-        let told = "the memory limit of 32 MiB (memory.limit_bytes) is too small; tier.url: no bucket; \
+    fn a_setting_is_replaced_by_its_source_field() {
+        let message = "the memory limit of 32 MiB (memory.limit_bytes) is too small; tier.url: no bucket; \
                     limits.x: unknown";
         let mut config = Config::new();
         assert_eq!(
-            of_settings(told, &config),
+            translate_settings(message, &config),
             "the memory limit of 32 MiB (spec.resources.limits.memory) is too small; spec.tier: no bucket; \
              limits.x: unknown"
         );
-        let own = ConfigText("32MiB".to_owned());
-        config.insert("memory.limit_bytes".to_owned(), own);
-        assert!(of_settings(told, &config).contains("(memory.limit_bytes)"));
+        let limit = ConfigText("32MiB".to_owned());
+        config.insert("memory.limit_bytes".to_owned(), limit);
+        assert!(translate_settings(message, &config).contains("(memory.limit_bytes)"));
     }
 }

@@ -12,30 +12,35 @@ use kube::runtime::reflector::ObjectRef;
 
 use super::fields::{self, Config};
 use crate::brokers::{BrokerEndpoint, BrokerError};
-use crate::context::{Context, Declared};
-use crate::directory::{ClusterKey, Whereabouts};
+use crate::context::{ClusterLookup, Context};
+use crate::directory::{ClusterKey, Endpoints};
 
 /// Interval between polls of the brokers. Polling makes no API server requests.
-const ASK_INTERVAL: Duration = Duration::from_secs(15);
+const POLL_INTERVAL: Duration = Duration::from_secs(15);
 /// Maximum number of findings in a status.
-const SHOWN_MAX: usize = 16;
+const FINDINGS_MAX: usize = 16;
 /// Maximum length of each text, which could otherwise list every topic.
 const TEXT_CHARS_MAX: usize = 1_000;
 
 /// Collects the findings of all `brokers` for the status.
-pub(super) async fn of_all(
+pub(super) async fn collect(
     context: &Context,
     brokers: &[BrokerEndpoint],
     config: &Config,
 ) -> Result<Vec<Finding>, BrokerError> {
-    let answers = try_join_all(brokers.iter().map(|at| context.brokers.findings(at))).await?;
-    Ok(shown(answers.concat(), config))
+    let responses = try_join_all(
+        brokers
+            .iter()
+            .map(|endpoint| context.brokers.findings(endpoint)),
+    )
+    .await?;
+    Ok(select_for_status(responses.concat(), config))
 }
 
 /// Selects the findings that need attention, most severe first.
-fn shown(findings: Vec<v1::Finding>, config: &Config) -> Vec<Finding> {
-    let text = |text: &str| short(fields::of_settings(text, config));
-    let needs_somebody = |finding: v1::Finding| {
+fn select_for_status(findings: Vec<v1::Finding>, config: &Config) -> Vec<Finding> {
+    let text = |text: &str| truncate(fields::translate_settings(text, config));
+    let convert = |finding: v1::Finding| {
         let severity = match finding.severity() {
             v1::Severity::Critical => Severity::Critical,
             v1::Severity::Warning => Severity::Warning,
@@ -44,20 +49,20 @@ fn shown(findings: Vec<v1::Finding>, config: &Config) -> Vec<Finding> {
         Some(Finding {
             severity,
             reason: finding.reason,
-            subject: short(finding.subject),
+            subject: truncate(finding.subject),
             message: text(&finding.message),
             remedy: text(&finding.remedy),
         })
     };
-    let mut shown: Vec<_> = findings.into_iter().filter_map(needs_somebody).collect();
-    shown.sort_by(|one, other| about(one).cmp(&about(other)));
+    let mut selected: Vec<_> = findings.into_iter().filter_map(convert).collect();
+    selected.sort_by(|one, other| finding_key(one).cmp(&finding_key(other)));
     // Every broker reports the cluster-wide findings.
-    shown.dedup_by(|one, other| about(one) == about(other));
-    shown.truncate(SHOWN_MAX);
-    shown
+    selected.dedup_by(|one, other| finding_key(one) == finding_key(other));
+    selected.truncate(FINDINGS_MAX);
+    selected
 }
 
-fn short(text: String) -> String {
+fn truncate(text: String) -> String {
     match text.char_indices().nth(TEXT_CHARS_MAX) {
         Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default()),
         None => text,
@@ -65,22 +70,26 @@ fn short(text: String) -> String {
 }
 
 /// Returns the key that identifies a finding.
-fn about(finding: &Finding) -> (Severity, &str, &str) {
+fn finding_key(finding: &Finding) -> (Severity, &str, &str) {
     (finding.severity, &finding.reason, &finding.subject)
 }
 
 /// Returns the findings for the next status, keeping the old ones while their keys are unchanged.
 /// Messages contain durations and byte counts, so tracking them would rewrite the status
 /// constantly.
-pub(super) fn next(old: &[Finding], now: Vec<Finding>) -> Vec<Finding> {
-    match old.iter().map(about).eq(now.iter().map(about)) {
+pub(super) fn next(old: &[Finding], current: Vec<Finding>) -> Vec<Finding> {
+    match old
+        .iter()
+        .map(finding_key)
+        .eq(current.iter().map(finding_key))
+    {
         true => old.to_vec(),
-        false => now,
+        false => current,
     }
 }
 
 /// Returns the findings in a status that came from brokers.
-pub(super) fn of_brokers(status: &ClusterStatus) -> Vec<Finding> {
+pub(super) fn from_brokers(status: &ClusterStatus) -> Vec<Finding> {
     let mut findings = status.findings.clone();
     findings.retain(|finding| !finding.is_placement_finding());
     findings
@@ -93,30 +102,32 @@ pub(super) fn changes(
     namespace: String,
 ) -> impl Stream<Item = ObjectRef<Cluster>> + Send + 'static {
     stream::unfold((context, namespace), |(context, namespace)| async move {
-        tokio::time::sleep(ASK_INTERVAL).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
         let clusters = context.directory.clusters().into_iter();
-        let here = clusters.filter(|(place, _)| *place == namespace);
-        let asked = join_all(here.map(|cluster| changed(&context, cluster))).await;
+        let in_namespace =
+            clusters.filter(|(cluster_namespace, _)| *cluster_namespace == namespace);
+        let results =
+            join_all(in_namespace.map(|cluster| poll_for_change(&context, cluster))).await;
         Some((
-            stream::iter(asked.into_iter().flatten()),
+            stream::iter(results.into_iter().flatten()),
             (context, namespace),
         ))
     })
     .flatten()
 }
 
-async fn changed(context: &Context, cluster: ClusterKey) -> Option<ObjectRef<Cluster>> {
-    let Whereabouts::At(brokers) = context.directory.get(&cluster) else {
+async fn poll_for_change(context: &Context, cluster: ClusterKey) -> Option<ObjectRef<Cluster>> {
+    let Endpoints::Serving(brokers) = context.directory.get(&cluster) else {
         return None;
     };
-    let Declared::Is(cluster) = context.cluster(&cluster.0, &cluster.1) else {
+    let ClusterLookup::Present(cluster) = context.cluster(&cluster.0, &cluster.1) else {
         return None;
     };
     let status = cluster.status.as_ref()?;
-    let is_new = match of_all(context, &brokers, &cluster.spec.config).await {
-        Ok(now) => {
-            let old = of_brokers(status);
-            next(&old, now) != old
+    let is_new = match collect(context, &brokers, &cluster.spec.config).await {
+        Ok(current) => {
+            let old = from_brokers(status);
+            next(&old, current) != old
         }
         // The pod may be healthy, so no other event reveals that the broker is unreachable.
         Err(BrokerError::Unreachable(_)) => {
@@ -153,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn a_status_shows_what_needs_somebody_the_worst_first() {
+    fn status_lists_actionable_findings_most_severe_first() {
         let all = vec![
             finding(v1::Severity::Info, "DRAINING", ""),
             finding(v1::Severity::Warning, "TIER_BACKLOG", ""),
@@ -161,7 +172,7 @@ mod tests {
             finding(v1::Severity::Warning, "TIER_BACKLOG", "says another broker"),
         ];
         assert_eq!(
-            reasons(&shown(all, &Config::new())),
+            reasons(&select_for_status(all, &Config::new())),
             ["STORAGE_FULL", "TIER_BACKLOG"]
         );
     }
@@ -175,37 +186,37 @@ mod tests {
                 &"ä".repeat(99_999),
             )
         };
-        let shown = shown((0..99).map(long).collect(), &Config::new());
-        assert_eq!(shown.len(), SHOWN_MAX);
-        assert_eq!(shown[0].message.chars().count(), TEXT_CHARS_MAX + 1);
+        let selected = select_for_status((0..99).map(long).collect(), &Config::new());
+        assert_eq!(selected.len(), FINDINGS_MAX);
+        assert_eq!(selected[0].message.chars().count(), TEXT_CHARS_MAX + 1);
     }
 
     #[test]
-    fn a_status_is_written_again_when_something_else_is_wrong_and_not_for_each_second() {
-        let away = |seconds: u32| {
+    fn status_changes_with_the_set_of_findings_but_not_with_their_text() {
+        let unavailable_for = |seconds: u32| {
             let message = format!("for {seconds} s");
             let finding = finding(v1::Severity::Warning, "TIER_UNAVAILABLE", &message);
-            shown(vec![finding], &Config::new())
+            select_for_status(vec![finding], &Config::new())
         };
-        let first = next(&[], away(30));
-        assert_eq!(first, away(30));
-        assert_eq!(next(&first, away(45)), first);
+        let first = next(&[], unavailable_for(30));
+        assert_eq!(first, unavailable_for(30));
+        assert_eq!(next(&first, unavailable_for(45)), first);
         assert_eq!(next(&first, Vec::new()), []);
     }
 
     #[tokio::test]
-    async fn a_cluster_that_says_ready_is_looked_at_again_when_its_broker_does_not_answer() {
+    async fn a_ready_cluster_is_reconciled_when_its_broker_is_unreachable() {
         // Closes every connection immediately.
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         tokio::spawn(async move { while listener.accept().await.is_ok() {} });
 
-        let look = async |verdict: Readiness| {
+        let poll = async |readiness: Readiness| {
             let (context, _) = fake::context(Vec::new());
             let mut cluster = fake::deleted_cluster();
             let status = cluster.status.get_or_insert_default();
             let now = Time(Timestamp::now());
-            set_conditions(&mut status.conditions, &verdict, None, &now);
+            set_conditions(&mut status.conditions, &readiness, None, &now);
             let (store, mut writer) = reflector::store();
             for event in [
                 watcher::Event::Init,
@@ -220,17 +231,17 @@ mod tests {
                 address: address.clone(),
                 secret: "s".to_owned(),
             };
-            context.directory.looked(key.clone(), vec![broker]);
-            changed(&context, key).await.is_some()
+            context.directory.update(key.clone(), vec![broker]);
+            poll_for_change(&context, key).await.is_some()
         };
         let message = String::new();
         let reason = Reason::BrokerNotReady;
         assert!(
-            look(Readiness::Ready {
+            poll(Readiness::Ready {
                 message: message.clone()
             })
             .await
         );
-        assert!(!look(Readiness::Reconciling { reason, message }).await);
+        assert!(!poll(Readiness::Reconciling { reason, message }).await);
     }
 }

@@ -36,7 +36,7 @@ pub(super) async fn create_secret(
 
 /// Reconciles the cluster ID between the Secret and the disks. Returns a `Readiness` while they
 /// disagree.
-pub(super) async fn identified(
+pub(super) async fn reconcile_identity(
     context: &Context,
     cluster: &Cluster,
     secret: &InternalSecret,
@@ -56,10 +56,10 @@ pub(super) async fn identified(
     let mut version = secret.version.clone();
     let step = identity::plan(&name, &claim, secret, broker);
     let step = match step {
-        identity::Step::Choose => {
+        identity::Step::GenerateId => {
             let cluster_id = Uuid::new_v4().to_string();
             let chosen = json!({"clusterId": cluster_id});
-            version = remember(context, cluster, version, chosen).await?;
+            version = patch_secret(context, cluster, version, chosen).await?;
             identity::Step::Form {
                 cluster_id,
                 storage_id: broker.storage_id.clone(),
@@ -74,11 +74,11 @@ pub(super) async fn identified(
         }))
     };
     match step {
-        identity::Step::Agreed | identity::Step::Choose => Ok(None),
-        identity::Step::Stop(verdict) => Ok(Some(verdict)),
-        identity::Step::Remember { cluster_id } => {
-            let taken = json!({"clusterId": cluster_id, "formed": "true"});
-            remember(context, cluster, version, taken).await?;
+        identity::Step::Matches | identity::Step::GenerateId => Ok(None),
+        identity::Step::Stall(readiness) => Ok(Some(readiness)),
+        identity::Step::Adopt { cluster_id } => {
+            let adopted = json!({"clusterId": cluster_id, "formed": "true"});
+            patch_secret(context, cluster, version, adopted).await?;
             if secret.cluster_id.as_ref() != Some(&cluster_id) {
                 let note = format!("adopted cluster {cluster_id} from the volume of claim {claim}");
                 events::normal(context, cluster, "ClusterAdopted", note).await;
@@ -102,13 +102,13 @@ pub(super) async fn identified(
             match context.brokers.form(endpoint, uuid, storage_id).await {
                 Ok(id) => {
                     let formed = json!({"formed": "true"});
-                    remember(context, cluster, version, formed).await?;
+                    patch_secret(context, cluster, version, formed).await?;
                     let note =
                         format!("formed cluster {cluster_id} with broker {id} as its first voter");
                     events::normal(context, cluster, "ClusterFormed", note).await;
                     forming(format!("cluster {cluster_id} is formed and starting"))
                 }
-                Err(error @ BrokerError::Refused { .. }) => Ok(Some(Readiness::Stalled {
+                Err(error @ BrokerError::Rejected { .. }) => Ok(Some(Readiness::Stalled {
                     reason: Reason::StorageLost,
                     message: format!(
                         "the broker rejected the request to form cluster {cluster_id}: {error}"
@@ -123,7 +123,7 @@ pub(super) async fn identified(
 }
 
 /// Patches the Secret and returns its new `resourceVersion`.
-async fn remember(
+async fn patch_secret(
     context: &Context,
     cluster: &Cluster,
     version: Option<String>,

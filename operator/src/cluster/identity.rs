@@ -21,9 +21,9 @@ use super::slot::Slot;
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Step {
     /// The disk belongs to the cluster in the Secret.
-    Agreed,
+    Matches,
     /// Generate and store a UUID, then plan again.
-    Choose,
+    GenerateId,
     /// Form the Secret's cluster on the inspected disk.
     Form {
         cluster_id: String,
@@ -31,24 +31,24 @@ pub(super) enum Step {
         storage_id: String,
     },
     /// Store the disk's cluster ID in the Secret and mark it as formed.
-    Remember { cluster_id: String },
+    Adopt { cluster_id: String },
     /// Manual intervention is required.
-    Stop(Readiness),
+    Stall(Readiness),
 }
 
 /// Returns the slot whose disk is compared with the Secret: one that contradicts it, else one that
 /// belongs to a cluster, else the first. Empty disks count only if every broker responded, because
 /// an unreachable one may have the data.
 pub(super) fn witness<'a>(secret: &InternalSecret, slots: &'a [Slot]) -> Option<&'a Slot> {
-    let first = |is: &dyn Fn(&GetBrokerResponse) -> bool| {
+    let first = |predicate: &dyn Fn(&GetBrokerResponse) -> bool| {
         slots
             .iter()
-            .find(|slot| slot.broker.as_ref().is_some_and(is))
+            .find(|slot| slot.broker.as_ref().is_some_and(predicate))
     };
-    let all_answer = slots.iter().all(|slot| slot.broker.is_some());
+    let all_responded = slots.iter().all(|slot| slot.broker.is_some());
     first(&|broker| !broker.disk_empty && Some(&broker.cluster_id) != secret.cluster_id.as_ref())
         .or_else(|| first(&|broker| !broker.disk_empty))
-        .or(slots.first().filter(|_| all_answer))
+        .or(slots.first().filter(|_| all_responded))
 }
 
 /// Compares the Secret with the disk.
@@ -59,27 +59,27 @@ pub(super) fn plan(
     broker: &GetBrokerResponse,
 ) -> Step {
     let secret_name = internal_secret_name(cluster);
-    let stop = |reason, message| Step::Stop(Readiness::Stalled { reason, message });
+    let stall = |reason, message| Step::Stall(Readiness::Stalled { reason, message });
     let on_disk = Some(&broker.cluster_id).filter(|id| !id.is_empty());
     match (&secret.cluster_id, secret.formed, on_disk) {
-        (Some(known), true, Some(found)) if known == found => Step::Agreed,
-        (Some(known), true, Some(found)) => stop(
+        (Some(known), true, Some(observed)) if known == observed => Step::Matches,
+        (Some(known), true, Some(observed)) => stall(
             Reason::ClusterIdMismatch,
             format!(
-                "the volume of claim {claim} belongs to cluster {found}, but the Secret \
+                "the volume of claim {claim} belongs to cluster {observed}, but the Secret \
                  {secret_name} specifies {known}; restore the claim's original volume, or, if \
                  this volume is correct, delete the Secret so that the operator adopts the \
                  volume's cluster"
             ),
         ),
-        (_, _, None) if !broker.disk_empty => stop(
+        (_, _, None) if !broker.disk_empty => stall(
             Reason::StorageLost,
             format!(
                 "the volume of claim {claim} belongs to no cluster and is not empty; inspect \
                  its contents, and bind the claim to an empty volume or to the correct one"
             ),
         ),
-        (known, true, None) => stop(
+        (known, true, None) => stall(
             Reason::StorageLost,
             format!(
                 "cluster {} was formed, but the volume of claim {claim} is now empty and its \
@@ -88,16 +88,16 @@ pub(super) fn plan(
                 known.as_deref().unwrap_or("of this name")
             ),
         ),
-        (_, false, Some(found)) => Step::Remember {
-            cluster_id: found.clone(),
+        (_, false, Some(observed)) => Step::Adopt {
+            cluster_id: observed.clone(),
         },
         (Some(known), false, None) => Step::Form {
             cluster_id: known.clone(),
             storage_id: broker.storage_id.clone(),
         },
-        (None, false, None) => Step::Choose,
-        (None, true, Some(found)) => Step::Remember {
-            cluster_id: found.clone(),
+        (None, false, None) => Step::GenerateId,
+        (None, true, Some(observed)) => Step::Adopt {
+            cluster_id: observed.clone(),
         },
     }
 }

@@ -5,7 +5,7 @@ use headwater_crds::{Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::{BrokerState, GetMembersResponse, Member};
 use k8s_openapi::jiff::Timestamp;
 
-use super::dereference::Found;
+use super::dereference::ObservedState;
 use super::slot::{Node, Slot};
 use super::volume::Stranded;
 use super::{build, claims};
@@ -29,7 +29,7 @@ pub(super) enum Step<'a> {
     /// Remove these brokers.
     ScaleIn(Vec<&'a Member>),
     /// Cancel the removal of a broker that is needed again.
-    Keep(&'a Member),
+    CancelRemoval(&'a Member),
     SetRack(&'a Member, &'a str),
     /// Rebalance the replicas across the set of brokers with this digest.
     Rebalance(String),
@@ -38,56 +38,58 @@ pub(super) enum Step<'a> {
 
 /// Returns the number of pods that the StatefulSet needs. A pod is not removed until the quorum
 /// confirms that its broker has left.
-pub(super) fn pods(cluster: &Cluster, found: &Found) -> i32 {
-    if found.is_too_old() {
+pub(super) fn pods(cluster: &Cluster, observed: &ObservedState) -> i32 {
+    if observed.is_too_old() {
         return 1;
     }
-    let formed = found.secret.as_ref().is_some_and(|secret| secret.formed);
-    let is_needed = |slot: &Slot| match &found.quorum {
+    let formed = observed.secret.as_ref().is_some_and(|secret| secret.formed);
+    let is_needed = |slot: &Slot| match &observed.quorum {
         Some(quorum) => slot.members(quorum).next().is_some(),
         None if formed => {
             slot.pod.is_some() && !slot.is_pod_terminating()
                 || slot.claim.is_some() && !slot.is_claim_terminating()
         }
         // The Secret may have been lost.
-        None => slot.is_ready() || slot.known.broker_id.is_some(),
+        None => slot.is_ready() || slot.last_status.broker_id.is_some(),
     };
-    let last = found.slots.iter().rposition(is_needed);
+    let last = observed.slots.iter().rposition(is_needed);
     last.map_or(0, |last| last as i32 + 1)
         .max(cluster.spec.replicas)
 }
 
 /// Returns the slots whose claims can safely be deleted, because their broker has left or none ever
 /// joined.
-pub(super) fn spent<'a>(cluster: &Cluster, found: &'a Found) -> Vec<&'a Slot> {
-    let Some(quorum) = &found.quorum else {
+pub(super) fn reclaimable<'a>(cluster: &Cluster, observed: &'a ObservedState) -> Vec<&'a Slot> {
+    let Some(quorum) = &observed.quorum else {
         return Vec::new();
     };
-    let (staying, going) = found.split(pods(cluster, found));
+    let (remaining, surplus) = observed.split(pods(cluster, observed));
     // A manually restored volume may hold records that were written off as lost.
-    let has_left = |slot: &Slot| slot.known.joined && slot.is_retired(quorum);
+    let has_left = |slot: &Slot| slot.last_status.joined && slot.is_retired(quorum);
     let is_empty = |slot: &Slot| {
         slot.broker_if(BrokerState::Unformed)
             .is_some_and(|broker| broker.disk_empty)
-            || slot.claim.as_ref().is_some_and(claims::is_vacant)
+            || slot.claim.as_ref().is_some_and(claims::is_unprovisioned)
     };
-    let going = going.iter().filter(|slot| has_left(slot) || is_empty(slot));
+    let surplus = surplus
+        .iter()
+        .filter(|slot| has_left(slot) || is_empty(slot));
     // These slots get an empty volume and rejoin.
-    let wanted = staying.iter().take(cluster.spec.replicas as usize);
-    let wanted = wanted.filter(|slot| has_left(slot));
-    going
-        .chain(wanted)
+    let desired = remaining.iter().take(cluster.spec.replicas as usize);
+    let desired = desired.filter(|slot| has_left(slot));
+    surplus
+        .chain(desired)
         .filter(|slot| !slot.is_claim_terminating())
         .collect()
 }
 
 /// Reports a slot that has the volume of a former broker. The operator does not delete such a
 /// volume.
-pub(super) fn returned_volume(slots: &[Slot], found: &Found) -> Option<Readiness> {
-    let quorum = found.quorum.as_ref()?;
+pub(super) fn former_broker_volume(slots: &[Slot], observed: &ObservedState) -> Option<Readiness> {
+    let quorum = observed.quorum.as_ref()?;
     let slot = slots
         .iter()
-        .find(|slot| slot.is_retired(quorum) && !slot.known.joined)?;
+        .find(|slot| slot.is_retired(quorum) && !slot.last_status.joined)?;
     Some(Readiness::Stalled {
         reason: Reason::StorageLost,
         message: format!(
@@ -99,26 +101,34 @@ pub(super) fn returned_volume(slots: &[Slot], found: &Found) -> Option<Readiness
 }
 
 /// Returns the steps that are due. They are independent of each other.
-pub(super) fn plan<'a>(cluster: &Cluster, found: &'a Found, now: Timestamp) -> Vec<Step<'a>> {
-    let Some(quorum) = &found.quorum else {
+pub(super) fn plan<'a>(
+    cluster: &Cluster,
+    observed: &'a ObservedState,
+    now: Timestamp,
+) -> Vec<Step<'a>> {
+    let Some(quorum) = &observed.quorum else {
         return Vec::new();
     };
-    let (wanted, _) = found.split(cluster.spec.replicas);
-    let steps = wanted.iter().filter_map(|slot| {
-        fill(slot, found, quorum).or_else(|| abandon(cluster, slot, quorum, now))
+    let (desired, _) = observed.split(cluster.spec.replicas);
+    let steps = desired.iter().filter_map(|slot| {
+        next_step_for_slot(slot, observed, quorum).or_else(|| abandon(cluster, slot, quorum, now))
     });
     let mut steps: Vec<Step<'a>> = steps.collect();
     let is_live = |slot: &Slot| {
         !slot.is_pod_terminating() && slot.member(quorum).is_some_and(|member| !member.fenced)
     };
-    if steps.is_empty() && wanted.iter().all(is_live) && quorum.partitions_unavailable == 0 {
+    if steps.is_empty() && desired.iter().all(is_live) && quorum.partitions_unavailable == 0 {
         steps.extend(scale_in(cluster, quorum).or_else(|| balance(cluster, quorum)));
     }
     steps
 }
 
 /// Returns the next step towards making a slot's broker a full member.
-fn fill<'a>(slot: &'a Slot, found: &Found, quorum: &'a GetMembersResponse) -> Option<Step<'a>> {
+fn next_step_for_slot<'a>(
+    slot: &'a Slot,
+    observed: &ObservedState,
+    quorum: &'a GetMembersResponse,
+) -> Option<Step<'a>> {
     let broker = slot
         .broker
         .as_ref()
@@ -130,14 +140,14 @@ fn fill<'a>(slot: &'a Slot, found: &Found, quorum: &'a GetMembersResponse) -> Op
         let Some(old) = former.find(|old| !(old.leaving && old.fenced)) else {
             return Some(Step::Join(slot));
         };
-        let is_elsewhere = found
+        let is_in_other_slot = observed
             .brokers()
             .any(|other| other.storage_id == old.storage_id);
-        return (old.fenced && !is_elsewhere).then_some(Step::Replace { old, new: None });
+        return (old.fenced && !is_in_other_slot).then_some(Step::Replace { old, new: None });
     }
     let member = slot.member(quorum).filter(|member| !member.fenced)?;
     if member.leaving {
-        return Some(Step::Keep(member));
+        return Some(Step::CancelRemoval(member));
     }
     if let Node::InZone(zone) = &slot.node
         && *zone != member.rack
@@ -164,14 +174,15 @@ fn abandon<'a>(
         .unschedulable()
         .filter(|_| slot.stranded == Some(Stranded::LostWithNode))?;
     let waited = now.duration_since(unschedulable.last_transition_time.as_ref()?.0);
-    let patience = cluster
+    let replace_after = cluster
         .spec
         .replace_after_seconds
         .unwrap_or(REPLACE_AFTER_SECONDS_DEFAULT);
     let member = slot.member(quorum)?;
     let down = quorum.members.iter().filter(|member| member.fenced);
-    let is_due =
-        waited.as_secs() >= patience && down.eq([member]) && quorum.partitions_unavailable == 0;
+    let is_due = waited.as_secs() >= replace_after
+        && down.eq([member])
+        && quorum.partitions_unavailable == 0;
     is_due.then_some(Step::Abandon(slot, member))
 }
 
@@ -216,9 +227,9 @@ fn balance(cluster: &Cluster, quorum: &GetMembersResponse) -> Option<Step<'stati
 }
 
 /// Returns what a cluster whose pods are all ready is still waiting for, if anything.
-pub(super) fn progress(cluster: &Cluster, found: &Found) -> Option<Readiness> {
-    let waits = |reason, message| Some(Readiness::Reconciling { reason, message });
-    if found.is_too_old() {
+pub(super) fn progress(cluster: &Cluster, observed: &ObservedState) -> Option<Readiness> {
+    let reconciling = |reason, message| Some(Readiness::Reconciling { reason, message });
+    if observed.is_too_old() {
         return (cluster.spec.replicas > 1).then(|| Readiness::Stalled {
             reason: Reason::VersionTooOld,
             message: format!(
@@ -228,45 +239,48 @@ pub(super) fn progress(cluster: &Cluster, found: &Found) -> Option<Readiness> {
             ),
         });
     }
-    let Some(quorum) = &found.quorum else {
+    let Some(quorum) = &observed.quorum else {
         let message =
             "the quorum has no leader; check that the pods reach each other by name on port 7651";
-        return waits(Reason::QuorumLost, message.to_owned());
+        return reconciling(Reason::QuorumLost, message.to_owned());
     };
     let (syncing, unavailable) = (quorum.partitions_syncing, quorum.partitions_unavailable);
     let partitions = match unavailable {
         0 => format!("partitions still to sync: {syncing}"),
         _ => format!("partitions without a leader or with too few in-sync replicas: {unavailable}"),
     };
-    let named =
+    let describe =
         |member: &Member| format!("broker {} of pod {}", member.broker_id, member.node_name);
     if let Some(member) = surplus(cluster, quorum).last() {
-        return waits(
+        return reconciling(
             Reason::Scaling,
-            format!("{} is leaving; {partitions}", named(member)),
+            format!("{} is leaving; {partitions}", describe(member)),
         );
     }
     if let Some(member) = quorum.members.iter().find(|member| member.leaving) {
-        return waits(
+        return reconciling(
             Reason::Replacing,
-            format!("{} is being replaced; {partitions}", named(member)),
+            format!("{} is being replaced; {partitions}", describe(member)),
         );
     }
     if let Some(member) = quorum.members.iter().find(|member| member.fenced) {
-        return waits(
+        return reconciling(
             Reason::BrokerNotReady,
-            format!("the quorum receives no heartbeats from {}", named(member)),
+            format!(
+                "the quorum receives no heartbeats from {}",
+                describe(member)
+            ),
         );
     }
-    if let Some(slot) = found
+    if let Some(slot) = observed
         .slots
         .iter()
         .find(|slot| slot.pod.is_some() && slot.member(quorum).is_none())
     {
-        return waits(
+        return reconciling(
             Reason::Scaling,
             format!("pod {} is not a member and is being removed", slot.name),
         );
     }
-    waits(Reason::Replicating, partitions).filter(|_| syncing + unavailable > 0)
+    reconciling(Reason::Replicating, partitions).filter(|_| syncing + unavailable > 0)
 }

@@ -1,7 +1,6 @@
 //! The Cluster controller: dereference, validate, build, apply, update the status.
 
 mod admission;
-mod applied;
 mod build;
 mod children;
 mod claims;
@@ -14,6 +13,7 @@ mod fields;
 mod findings;
 mod form;
 mod identity;
+mod immutable;
 mod members;
 mod observe;
 mod outcome;
@@ -45,20 +45,20 @@ use kube::runtime::reflector::ObjectRef;
 use kube::runtime::watcher;
 use tokio::sync::watch;
 
-use self::dereference::Found;
+use self::dereference::ObservedState;
 use self::volume::Stranded;
 use crate::context::Context;
-use crate::follow::Clusters;
-use crate::{RECONCILE_TIMEOUT, apply, events, until};
+use crate::triggers::ClusterWatch;
+use crate::{RECONCILE_TIMEOUT, apply, events, wait_for_stop};
 
 /// Maximum number of Clusters reconciled concurrently.
 const CONCURRENCY: u16 = 4;
 /// Requeue delay for progress that produces no watch event, such as a broker opening its log.
-const SOON: Duration = Duration::from_secs(2);
+const REQUEUE_SHORT: Duration = Duration::from_secs(2);
 /// Requeue delay after an error.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 /// Requeue delay for problems that need a manual fix outside the watched objects.
-const LATER: Duration = Duration::from_secs(30);
+const REQUEUE_LONG: Duration = Duration::from_secs(30);
 
 /// An error that ends a reconciliation early.
 #[derive(Debug, thiserror::Error)]
@@ -68,33 +68,39 @@ pub(crate) enum Error {
     Kubernetes(#[from] kube::Error),
     /// The reconciliation exceeded its timeout.
     #[error("reconciliation timed out after {} s", RECONCILE_TIMEOUT.as_secs())]
-    Slow,
+    Timeout,
     /// A resource could not be serialized to JSON.
     #[error("cannot serialize a resource: {0}")]
     Json(#[from] serde_json::Error),
 }
 
 /// Runs the controller for one namespace until stopped.
-pub(crate) async fn run(context: Arc<Context>, clusters: Clusters, stopped: watch::Receiver<bool>) {
+pub(crate) async fn run(
+    context: Arc<Context>,
+    clusters: ClusterWatch,
+    stopped: watch::Receiver<bool>,
+) {
     let client = &context.client;
     let namespace = &*clusters.namespace;
-    let ours = || watcher::Config::default().labels(build::MANAGED_SELECTOR);
+    let managed = || watcher::Config::default().labels(build::MANAGED_SELECTOR);
     let children = Children { client, namespace };
     Controller::for_stream(clusters.changes, clusters.store)
         .with_config(Config::default().concurrency(CONCURRENCY))
-        .owns(children.api::<StatefulSet>(), ours())
-        .owns(children.api::<Service>(), ours())
-        .owns(children.api::<ConfigMap>(), ours())
-        .owns(children.api::<ServiceAccount>(), ours())
-        .owns(children.api::<NetworkPolicy>(), ours())
-        .owns(children.api::<PodDisruptionBudget>(), ours())
-        .watches(children.api::<Pod>(), ours(), |pod| of_instance(&pod))
-        .watches(children.api::<PersistentVolumeClaim>(), ours(), |claim| {
-            of_instance(&claim)
-        })
+        .owns(children.api::<StatefulSet>(), managed())
+        .owns(children.api::<Service>(), managed())
+        .owns(children.api::<ConfigMap>(), managed())
+        .owns(children.api::<ServiceAccount>(), managed())
+        .owns(children.api::<NetworkPolicy>(), managed())
+        .owns(children.api::<PodDisruptionBudget>(), managed())
+        .watches(children.api::<Pod>(), managed(), |pod| owning_cluster(&pod))
+        .watches(
+            children.api::<PersistentVolumeClaim>(),
+            managed(),
+            |claim| owning_cluster(&claim),
+        )
         .reconcile_on(findings::changes(context.clone(), namespace.to_owned()))
         .reconcile_on(clusters.woken)
-        .graceful_shutdown_on(until(stopped))
+        .graceful_shutdown_on(wait_for_stop(stopped))
         .run(reconcile, retry, context.clone())
         .for_each(async |outcome| {
             if let Err(error) = outcome {
@@ -121,7 +127,7 @@ impl Children<'_> {
 }
 
 /// Maps an object to its Cluster by its instance label.
-fn of_instance<K: kube::ResourceExt>(object: &K) -> Option<ObjectRef<Cluster>> {
+fn owning_cluster<K: kube::ResourceExt>(object: &K) -> Option<ObjectRef<Cluster>> {
     let name = object.labels().get(build::INSTANCE_LABEL)?;
     Some(ObjectRef::new(name).within(&object.namespace()?))
 }
@@ -134,81 +140,81 @@ fn retry(cluster: Arc<Cluster>, error: &Error, _: Arc<Context>) -> Action {
 async fn reconcile(cluster: Arc<Cluster>, context: Arc<Context>) -> Result<Action, Error> {
     let started = Instant::now();
     let once = tokio::time::timeout(RECONCILE_TIMEOUT, reconcile_once(&cluster, &context));
-    let result = once.await.unwrap_or(Err(Error::Slow));
+    let result = once.await.unwrap_or(Err(Error::Timeout));
     if let Err(error) = &result {
         let namespace = cluster.namespace().unwrap_or_default();
         let api = Api::namespaced(context.client.clone(), &namespace);
-        let new = status::with_verdict(&cluster, &Readiness::error(error));
-        let told = apply::status(&api, &*cluster, cluster.status.as_ref(), &new);
+        let new = status::with_readiness(&cluster, &Readiness::error(error));
+        let status_update = apply::update_status(&api, &*cluster, cluster.status.as_ref(), &new);
         // If the status update fails too, the error is still logged.
-        drop(tokio::time::timeout(RETRY_AFTER, told).await);
+        drop(tokio::time::timeout(RETRY_AFTER, status_update).await);
     }
     context
         .metrics
-        .reconciled("Cluster", result.is_ok(), started.elapsed());
+        .record_reconciliation("Cluster", result.is_ok(), started.elapsed());
     result
 }
 
-async fn reconcile_once(seen: &Cluster, context: &Context) -> Result<Action, Error> {
-    let namespace = seen.namespace().unwrap_or_default();
+async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, Error> {
+    let namespace = cached.namespace().unwrap_or_default();
     let api: Api<Cluster> = Api::namespaced(context.client.clone(), &namespace);
     // Decide broker removals on the latest spec, not on the watch cache.
-    let Some(cluster) = &apply::present(&api, seen).await? else {
+    let Some(cluster) = &apply::get_latest(&api, cached).await? else {
         return Ok(Action::await_change());
     };
     if cluster.metadata.deletion_timestamp.is_some() {
         return delete::delete(context, &api, cluster).await;
     }
-    let deletes = cluster.spec.deletion_policy == DeletionPolicy::Delete;
+    let deletes_data = cluster.spec.deletion_policy == DeletionPolicy::Delete;
     if !cluster.spec.paused {
-        apply::finalizer(&api, cluster, CLUSTER_FINALIZER, deletes).await?;
+        apply::set_finalizer(&api, cluster, CLUSTER_FINALIZER, deletes_data).await?;
     }
 
-    let found = dereference::dereference(context, cluster).await?;
+    let observed = dereference::dereference(context, cluster).await?;
     let key = (namespace, cluster.name_any());
-    match found.is_another_cluster() {
-        true => context.directory.gone(key),
-        false => context.directory.looked(key, found.serving.clone()),
+    match observed.is_foreign_cluster() {
+        true => context.directory.mark_deleted(key),
+        false => context.directory.update(key, observed.serving.clone()),
     }
-    let outcome = converge::converge(context, cluster, &found).await?;
+    let outcome = converge::converge(context, cluster, &observed).await?;
     let old = cluster.status.clone().unwrap_or_default();
-    let new = status::status(&old, cluster, &outcome, &found);
-    apply::status(&api, cluster, cluster.status.as_ref(), &new).await?;
-    let verdict = &outcome.verdict;
-    if let Readiness::Stalled { reason, message } = verdict
+    let new = status::status(&old, cluster, &outcome, &observed);
+    apply::update_status(&api, cluster, cluster.status.as_ref(), &new).await?;
+    let readiness = &outcome.readiness;
+    if let Readiness::Stalled { reason, message } = readiness
         && headwater_crds::ready_reason(&old.conditions) != Some(reason.as_str())
     {
         events::warning(context, cluster, reason.as_str(), message.clone()).await;
     }
     let reported = condition(&old.conditions, READY).map_or("", |ready| &ready.message);
-    for slot in &found.slots {
+    for slot in &observed.slots {
         if let Some(Stranded::Kept(why)) = &slot.stranded
-            && verdict.message().contains(why)
+            && readiness.message().contains(why)
             && !reported.contains(why)
         {
             let note = format!("pod {} has lost its node; its {why}", slot.name);
             events::warning(context, cluster, "VolumeKept", note).await;
         }
     }
-    let verdicts = [verdict].into_iter().chain(&outcome.running);
-    let delay = verdicts
-        .filter_map(|verdict| look_again(verdict, &found))
+    let readiness_values = [readiness].into_iter().chain(&outcome.running);
+    let delay = readiness_values
+        .filter_map(|readiness| requeue_delay(readiness, &observed))
         .min();
     Ok(delay.map_or_else(Action::await_change, Action::requeue))
 }
 
 /// Returns the requeue delay. Changes to pods, claims and other children trigger a reconciliation,
 /// but changes in a broker's state do not.
-fn look_again(verdict: &Readiness, found: &Found) -> Option<Duration> {
-    let serving = !found.serving.is_empty();
+fn requeue_delay(readiness: &Readiness, observed: &ObservedState) -> Option<Duration> {
+    let serving = !observed.serving.is_empty();
     // The groups topic catches up without an event, and the disruption budget must be relaxed
     // afterwards.
-    let is_budget_closed = found
+    let is_disruption_blocked = observed
         .quorum
         .as_ref()
         .is_some_and(|quorum| !quorum.any_may_stop);
-    match verdict {
-        Readiness::Ready { .. } | Readiness::Stalled { .. } if is_budget_closed => {
+    match readiness {
+        Readiness::Ready { .. } | Readiness::Stalled { .. } if is_disruption_blocked => {
             Some(RETRY_AFTER)
         }
         Readiness::Ready { .. } => None,
@@ -220,12 +226,12 @@ fn look_again(verdict: &Readiness, found: &Found) -> Option<Duration> {
             reason: Reason::Unschedulable | Reason::ImagePullFailed | Reason::BrokerFailing,
             ..
         }
-        | Readiness::Stalled { .. } => Some(LATER),
+        | Readiness::Stalled { .. } => Some(REQUEUE_LONG),
         // Secrets are not watched, so their changes trigger no event.
         Readiness::Reconciling {
             reason: Reason::TierCredentialsMissing,
             ..
         } => Some(RETRY_AFTER),
-        Readiness::Reconciling { .. } => Some(SOON),
+        Readiness::Reconciling { .. } => Some(REQUEUE_SHORT),
     }
 }

@@ -17,13 +17,13 @@ const IMAGE_REASONS: [&str; 5] = [
     "ImageInspectError",
 ];
 /// Maximum length of a failed broker's last log line in a condition.
-const LAST_WORDS_CHARS_MAX: usize = 600;
+const LAST_LINE_CHARS_MAX: usize = 600;
 
 /// Returns the most severe reason that a broker is not serving, preferring faults to waits. `None`
 /// if all are serving.
-pub(super) fn worst_obstacle(slots: &[Slot]) -> Option<Readiness> {
-    let obstacles = slots.iter().filter_map(obstacle);
-    obstacles.min_by_key(|verdict| match verdict.reason() {
+pub(super) fn worst_blocker(slots: &[Slot]) -> Option<Readiness> {
+    let blockers = slots.iter().filter_map(blocker);
+    blockers.min_by_key(|readiness| match readiness.reason() {
         Reason::Forming => 2,
         Reason::BrokerNotReady => 1,
         _ => 0,
@@ -31,11 +31,11 @@ pub(super) fn worst_obstacle(slots: &[Slot]) -> Option<Readiness> {
 }
 
 /// Returns the reason that the broker is not serving, or `None` if it is.
-pub(super) fn obstacle(slot: &Slot) -> Option<Readiness> {
-    let waits = |reason, message: String| Some(Readiness::Reconciling { reason, message });
+pub(super) fn blocker(slot: &Slot) -> Option<Readiness> {
+    let reconciling = |reason, message: String| Some(Readiness::Reconciling { reason, message });
     let name = &slot.name;
     let Some(pod) = &slot.pod else {
-        return waits(
+        return reconciling(
             Reason::BrokerNotReady,
             format!("waiting for the StatefulSet to create pod {name}"),
         );
@@ -45,7 +45,7 @@ pub(super) fn obstacle(slot: &Slot) -> Option<Readiness> {
             "pod {name} is stopping; if its node is permanently lost, delete the Node to \
              release the pod"
         );
-        return waits(Reason::BrokerNotReady, message);
+        return reconciling(Reason::BrokerNotReady, message);
     }
     if let Some(condition) = slot.unschedulable() {
         let message = condition.message.as_deref().unwrap_or_default();
@@ -54,15 +54,15 @@ pub(super) fn obstacle(slot: &Slot) -> Option<Readiness> {
                 Stranded::LostWithNode => "Its volume was bound to that node, so the broker is replaced after \
                      spec.replaceAfterSeconds, provided that all other brokers and all partitions are available"
                     .to_owned(),
-                Stranded::Kept(why) => format!("Its {why}. Add a node that can mount it"),
+                Stranded::Kept(cause) => format!("Its {cause}. Add a node that can mount it"),
             };
             let message = format!(
                 "pod {name} has lost its node: {message}. {next}. To abandon the volume and \
                  replace the broker now, delete its claim and its pod"
             );
-            return waits(Reason::Unschedulable, message);
+            return reconciling(Reason::Unschedulable, message);
         }
-        return waits(
+        return reconciling(
             Reason::Unschedulable,
             format!(
                 "pod {name} cannot be scheduled: {message}. Free up or add nodes, or change \
@@ -71,32 +71,32 @@ pub(super) fn obstacle(slot: &Slot) -> Option<Readiness> {
         );
     }
     if let Some((reason, message)) = container(pod).and_then(fault) {
-        return waits(reason, format!("pod {name}: {message}"));
+        return reconciling(reason, format!("pod {name}: {message}"));
     }
-    match (&slot.broker, &slot.silence) {
+    match (&slot.broker, &slot.describe_error) {
         (Some(broker), _) => match broker.state() {
             BrokerState::Serving if slot.is_ready() => None,
-            BrokerState::Serving => waits(
+            BrokerState::Serving => reconciling(
                 Reason::BrokerNotReady,
                 format!("pod {name} is serving; waiting for its readiness probe"),
             ),
-            BrokerState::Unformed => waits(
+            BrokerState::Unformed => reconciling(
                 Reason::Forming,
                 format!("pod {name} is waiting to form or join a cluster"),
             ),
             BrokerState::Draining => {
-                waits(Reason::BrokerNotReady, format!("pod {name} is stopping"))
+                reconciling(Reason::BrokerNotReady, format!("pod {name} is stopping"))
             }
-            BrokerState::Opening | BrokerState::Unspecified => waits(
+            BrokerState::Opening | BrokerState::Unspecified => reconciling(
                 Reason::BrokerNotReady,
                 format!("pod {name} is opening its log"),
             ),
         },
-        (None, Some(error)) => waits(
+        (None, Some(error)) => reconciling(
             Reason::BrokerNotReady,
             format!("pod {name} is running, but the operator cannot query it: {error}"),
         ),
-        (None, None) => waits(Reason::BrokerNotReady, format!("pod {name} is starting")),
+        (None, None) => reconciling(Reason::BrokerNotReady, format!("pod {name} is starting")),
     }
 }
 
@@ -107,24 +107,24 @@ fn container(pod: &Pod) -> Option<&ContainerStatus> {
 /// Returns the reason that a container is failing to run, if any.
 fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
     let state = container.state.as_ref()?;
-    let ended = |terminated: &k8s_openapi::api::core::v1::ContainerStateTerminated| {
-        let words = last_words(terminated.message.as_deref().unwrap_or_default());
+    let describe_exit = |terminated: &k8s_openapi::api::core::v1::ContainerStateTerminated| {
+        let last_line = last_log_line(terminated.message.as_deref().unwrap_or_default());
         let code = terminated.exit_code;
-        let why = match (words.as_str(), terminated.reason.as_deref()) {
+        let cause = match (last_line.as_str(), terminated.reason.as_deref()) {
             (_, Some("OOMKilled")) => {
                 "out of memory; raise spec.resources.limits.memory".to_owned()
             }
             ("", _) => "`kubectl logs --previous` shows its log".to_owned(),
-            (words, _) => words.to_owned(),
+            (last_line, _) => last_line.to_owned(),
         };
-        format!("the broker exited with code {code}: {why}")
+        format!("the broker exited with code {code}: {cause}")
     };
     if let Some(terminated) = state
         .terminated
         .as_ref()
-        .filter(|ended| ended.exit_code != 0)
+        .filter(|describe_exit| describe_exit.exit_code != 0)
     {
-        return Some((Reason::BrokerFailing, ended(terminated)));
+        return Some((Reason::BrokerFailing, describe_exit(terminated)));
     }
     let waiting = state.waiting.as_ref()?;
     let reason = waiting.reason.as_deref().unwrap_or_default();
@@ -142,7 +142,7 @@ fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
         .as_ref()
         .and_then(|last| last.terminated.as_ref());
     match (reason, last) {
-        ("CrashLoopBackOff", Some(last)) => Some((Reason::BrokerFailing, ended(last))),
+        ("CrashLoopBackOff", Some(last)) => Some((Reason::BrokerFailing, describe_exit(last))),
         (
             "CrashLoopBackOff"
             | "CreateContainerConfigError"
@@ -155,11 +155,11 @@ fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
 }
 
 /// Returns the last non-empty line of a broker's termination message.
-fn last_words(log: &str) -> String {
+fn last_log_line(log: &str) -> String {
     let line = log.lines().rev().find(|line| !line.trim().is_empty());
     line.unwrap_or_default()
         .trim()
         .chars()
-        .take(LAST_WORDS_CHARS_MAX)
+        .take(LAST_LINE_CHARS_MAX)
         .collect()
 }

@@ -3,8 +3,8 @@
 use headwater_crds::{Readiness, Reason};
 
 pub(super) struct Outcome {
-    pub(super) verdict: Readiness,
-    /// The reason before the disk outcome was combined into `verdict`. Indicates whether an
+    pub(super) readiness: Readiness,
+    /// The reason before the disk outcome was combined into `readiness`. Indicates whether an
     /// eviction is in progress.
     pub(super) restart_reason: Reason,
     /// The new defaults for when the spec sets no image or version. `None` keeps the previous ones.
@@ -14,7 +14,7 @@ pub(super) struct Outcome {
     /// The resource's spec as JSON, if it was accepted.
     pub(super) valid_spec: Option<String>,
     pub(super) is_configuration_rejected: bool,
-    /// The state of the running brokers, while `verdict` is about a change that cannot be applied.
+    /// The state of the running brokers, while `readiness` is about a change that cannot be applied.
     pub(super) running: Option<Readiness>,
 }
 
@@ -26,10 +26,10 @@ pub(super) struct Pinned {
 
 impl Outcome {
     /// Creates an outcome that changes only the conditions.
-    pub(super) fn of(verdict: Readiness) -> Outcome {
+    pub(super) fn of(readiness: Readiness) -> Outcome {
         Outcome {
-            restart_reason: verdict.reason(),
-            verdict,
+            restart_reason: readiness.reason(),
+            readiness,
             pinned: None,
             balanced_over: None,
             valid_spec: None,
@@ -39,18 +39,18 @@ impl Outcome {
     }
 
     /// Reports a blocked change first, followed by the state of the brokers that run without it.
-    pub(super) fn despite(self, mut blocked: Readiness) -> Outcome {
+    pub(super) fn with_blocked_change(self, mut blocked: Readiness) -> Outcome {
         let (Readiness::Ready { message }
         | Readiness::Reconciling { message, .. }
         | Readiness::Stalled { message, .. }) = &mut blocked;
         message.push_str(". The last valid spec remains in effect");
-        if !matches!(self.verdict, Readiness::Ready { .. }) {
-            let (reason, state) = (self.verdict.reason().as_str(), self.verdict.message());
+        if !matches!(self.readiness, Readiness::Ready { .. }) {
+            let (reason, state) = (self.readiness.reason().as_str(), self.readiness.message());
             message.push_str(&format!(" ({reason}: {state})"));
         }
         Outcome {
-            verdict: blocked,
-            running: self.running.or(Some(self.verdict)),
+            readiness: blocked,
+            running: self.running.or(Some(self.readiness)),
             ..self
         }
     }

@@ -22,7 +22,7 @@ pub(super) async fn finding(
     cluster: &Cluster,
     slots: &[Slot],
 ) -> Option<Finding> {
-    let exists = |slot: &&Slot| slot.pod.is_some() || slot.known.joined;
+    let exists = |slot: &&Slot| slot.pod.is_some() || slot.last_status.joined;
     let brokers: Vec<&Slot> = slots.iter().filter(exists).collect();
     let warning = |reason: &str, domain: &str, (name, pods): (&String, Vec<&str>)| Finding {
         severity: Severity::Warning,
@@ -53,7 +53,7 @@ pub(super) async fn finding(
 
 /// A pod that is being recreated counts for its last node, so that a restart does not clear the finding.
 fn node_of(slot: &Slot) -> Option<&String> {
-    let node = slot.node_name().or(slot.known.node.as_ref());
+    let node = slot.node_name().or(slot.last_status.node.as_ref());
     node.filter(|_| slot.node != Node::Deleted)
 }
 
@@ -84,8 +84,8 @@ async fn has_other_zone(context: &Context, cluster: &Cluster, zone: &str) -> boo
     let required = cluster.spec.pod.iter().flat_map(|pod| &pod.node_selector);
     let mut selector = vec![format!("{ZONE_LABEL},{ZONE_LABEL}!={zone}")];
     selector.extend(required.map(|(key, value)| format!("{key}={value}")));
-    let one = ListParams::default().labels(&selector.join(",")).limit(1);
-    let listed = nodes(context).list_metadata(&one).await;
+    let params = ListParams::default().labels(&selector.join(",")).limit(1);
+    let listed = nodes(context).list_metadata(&params).await;
     listed.is_ok_and(|nodes| !nodes.items.is_empty())
 }
 
@@ -99,12 +99,12 @@ mod tests {
 
     /// The subject of the finding for brokers at `node` or `node@zone`.
     async fn subject(brokers: &str, has_other_zone: bool) -> Option<String> {
-        let slot = |at: &str| {
-            let (node, zone) = at.split_once('@').unzip();
+        let slot = |location: &str| {
+            let (node, zone) = location.split_once('@').unzip();
             Slot {
-                known: BrokerStatus {
+                last_status: BrokerStatus {
                     joined: true,
-                    node: Some(node.unwrap_or(at).to_owned()),
+                    node: Some(node.unwrap_or(location).to_owned()),
                     ..BrokerStatus::default()
                 },
                 node: zone.map_or(Node::Unknown, |zone| Node::InZone(zone.to_owned())),
@@ -114,7 +114,8 @@ mod tests {
         let slots: Vec<Slot> = brokers.split(' ').map(slot).collect();
         let nodes = vec![json!({"metadata": {}}); usize::from(has_other_zone)];
         let listed = (200, json!({"metadata": {}, "items": nodes}));
-        let context = fake::context_on(fake::client(move |_| std::future::ready(listed.clone())));
+        let context =
+            fake::context_with_client(fake::client(move |_| std::future::ready(listed.clone())));
         let finding = finding(&context, &fake::deleted_cluster(), &slots).await;
         finding.map(|finding| finding.subject)
     }

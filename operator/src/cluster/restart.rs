@@ -5,7 +5,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Pod, PodSpec};
 use kube::ResourceExt as _;
 
-use super::dereference::Found;
+use super::dereference::ObservedState;
 use super::slot::Slot;
 use super::{build, observe};
 
@@ -37,15 +37,15 @@ pub(super) struct Eviction {
 }
 
 /// Returns the slots within the StatefulSet's replica count.
-pub(super) fn slots_of<'a>(set: &StatefulSet, found: &'a Found) -> &'a [Slot] {
+pub(super) fn slots_of<'a>(set: &StatefulSet, observed: &'a ObservedState) -> &'a [Slot] {
     let pods = set.spec.as_ref().and_then(|spec| spec.replicas);
-    found.split(pods.unwrap_or(1)).0
+    observed.split(pods.unwrap_or(1)).0
 }
 
 /// Compares the pods with the last applied StatefulSet. Broken pods restart first and the quorum
 /// leader last.
-pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
-    let slots = slots_of(set, found);
+pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
+    let slots = slots_of(set, observed);
     let running = slots.iter().rev().filter(|slot| !slot.is_pod_terminating());
     let running: Vec<(&Slot, &Pod)> = running
         .filter_map(|slot| Some((slot, slot.pod.as_ref()?)))
@@ -71,34 +71,34 @@ pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
             token_for,
         })
     };
-    let quorum = found.quorum.as_ref();
-    let is_spent = |slot: &Slot| {
+    let quorum = observed.quorum.as_ref();
+    let has_released_claim = |slot: &Slot| {
         slot.is_claim_terminating() && quorum.is_some_and(|quorum| slot.is_retired(quorum))
     };
-    if let Some((_, pod)) = running.iter().find(|(slot, _)| is_spent(slot)) {
+    if let Some((_, pod)) = running.iter().find(|(slot, _)| has_released_claim(slot)) {
         return evict(pod, "an empty volume".to_owned(), None);
     }
 
-    let is_doomed = |slot: &Slot| slot.is_claim_terminating() && slot.node_name().is_some();
-    if let Some((slot, _)) = running.iter().find(|(slot, _)| is_doomed(slot)) {
+    let would_lose_volume = |slot: &Slot| slot.is_claim_terminating() && slot.node_name().is_some();
+    if let Some((slot, _)) = running.iter().find(|(slot, _)| would_lose_volume(slot)) {
         return Step::Hold(claim_terminating(&slot.name));
     }
 
     let is_updated = |(_, pod): &(&Slot, &Pod)| pod.labels().get(REVISION_LABEL) == Some(newest);
     let (updated, mut outdated): (Vec<_>, Vec<_>) = running.into_iter().partition(is_updated);
-    let obstacle = |slot: &Slot| observe::obstacle(slot).map(|verdict| verdict.reason());
-    let fails = |slot: &Slot| {
+    let blocker_reason = |slot: &Slot| observe::blocker(slot).map(|readiness| readiness.reason());
+    let is_failing = |slot: &Slot| {
         matches!(
-            obstacle(slot),
+            blocker_reason(slot),
             Some(Reason::ImagePullFailed | Reason::BrokerFailing | Reason::Unschedulable)
         )
     };
     // The new template may be at fault, so pods that could recover with the old one are not
     // restarted.
-    if updated.iter().any(|(slot, _)| fails(slot)) {
+    if updated.iter().any(|(slot, _)| is_failing(slot)) {
         outdated.retain(|(slot, _)| {
             !matches!(
-                obstacle(slot),
+                blocker_reason(slot),
                 Some(Reason::BrokerNotReady | Reason::BrokerFailing)
             )
         });
@@ -108,7 +108,7 @@ pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
     };
     let needs_no_token = |slot: &Slot| slots.len() == 1 || !slot.is_ready() && !is_live(slot);
     if let Some((_, pod)) = outdated.iter().find(|(slot, _)| needs_no_token(slot)) {
-        return evict(pod, change(set, pod), None);
+        return evict(pod, describe_change(set, pod), None);
     }
     let Some(quorum) = quorum else {
         return Step::Nothing;
@@ -118,23 +118,23 @@ pub(super) fn plan(set: &StatefulSet, found: &Found) -> Step {
         .filter_map(|(slot, pod)| Some((slot, pod, slot.member(quorum)?)));
     let next = members.min_by_key(|(slot, _, member)| {
         let id = Some(member.broker_id);
-        let is_well = !member.fenced && observe::obstacle(slot).is_none();
+        let is_healthy = !member.fenced && observe::blocker(slot).is_none();
         (
-            is_well,
+            is_healthy,
             id != quorum.token_holder,
             id == quorum.quorum_leader,
         )
     });
-    let others_serve = |next: &Slot| {
+    let others_are_serving = |next: &Slot| {
         slots.iter().all(|slot| {
             slot.name == next.name
-                || slot.waits_for_room(quorum)
-                || observe::obstacle(slot).is_none()
+                || slot.is_pending_capacity(quorum)
+                || observe::blocker(slot).is_none()
         })
     };
     match next {
-        Some((slot, pod, member)) if others_serve(slot) => {
-            evict(pod, change(set, pod), Some(member.broker_id))
+        Some((slot, pod, member)) if others_are_serving(slot) => {
+            evict(pod, describe_change(set, pod), Some(member.broker_id))
         }
         _ => Step::Nothing,
     }
@@ -152,7 +152,7 @@ fn claim_terminating(pod: &str) -> Readiness {
 }
 
 /// Describes how the new template differs from the pod.
-fn change(set: &StatefulSet, pod: &Pod) -> String {
+fn describe_change(set: &StatefulSet, pod: &Pod) -> String {
     let image_of = |spec: Option<&PodSpec>| spec?.containers.first()?.image.clone();
     let new = set
         .spec

@@ -9,7 +9,7 @@ use headwater_proto::internal::v1::{
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 
-use super::dereference::Found;
+use super::dereference::ObservedState;
 use super::members::{self, Step};
 use super::slot::Slot;
 use super::{Error, build, disk};
@@ -19,11 +19,11 @@ use crate::{apply, events};
 
 /// The result of executing the membership steps.
 #[derive(Default)]
-pub(super) struct Scaled {
+pub(super) struct ScaleOutcome {
     /// The last step that succeeded.
-    pub(super) taken: Option<Readiness>,
+    pub(super) applied: Option<Readiness>,
     /// The last step that was rejected.
-    pub(super) refused: Option<Readiness>,
+    pub(super) rejected: Option<Readiness>,
     /// The new `status.balancedOver`.
     pub(super) balanced_over: Option<String>,
 }
@@ -32,9 +32,9 @@ pub(super) struct Scaled {
 pub(super) async fn release_claims(
     context: &Context,
     cluster: &Cluster,
-    found: &Found,
+    observed: &ObservedState,
 ) -> Result<(), Error> {
-    for slot in members::spent(cluster, found) {
+    for slot in members::reclaimable(cluster, observed) {
         release(context, cluster, slot).await?;
     }
     Ok(())
@@ -42,8 +42,8 @@ pub(super) async fn release_claims(
 
 async fn release(context: &Context, cluster: &Cluster, slot: &Slot) -> Result<(), Error> {
     if let Some(claim) = &slot.claim
-        && build::is_of_cluster(claim, &cluster.name_any())
-        && disk::discard(context, cluster, claim).await?
+        && build::belongs_to_cluster(claim, &cluster.name_any())
+        && disk::delete_if_unchanged(context, cluster, claim).await?
     {
         let note = format!(
             "deleted claim {}, which the cluster no longer uses",
@@ -58,16 +58,16 @@ async fn release(context: &Context, cluster: &Cluster, slot: &Slot) -> Result<()
 pub(super) async fn scale(
     context: &Context,
     cluster: &Cluster,
-    found: &Found,
-) -> Result<Scaled, Error> {
-    let mut scaled = Scaled::default();
-    let Some(at) = found.serving.first() else {
+    observed: &ObservedState,
+) -> Result<ScaleOutcome, Error> {
+    let mut scaled = ScaleOutcome::default();
+    let Some(endpoint) = observed.serving.first() else {
         return Ok(scaled);
     };
-    for step in members::plan(cluster, found, Timestamp::now()) {
-        let (reason, event, message) = words(&step);
-        if let Err(error) = ask(context, cluster, found, at, &step).await {
-            scaled.refused = Some(refusal(&step, &error));
+    for step in members::plan(cluster, observed, Timestamp::now()) {
+        let (reason, event, message) = describe_step(&step);
+        if let Err(error) = send_step(context, cluster, observed, endpoint, &step).await {
+            scaled.rejected = Some(rejection(&step, &error));
             continue;
         }
         match step {
@@ -76,7 +76,7 @@ pub(super) async fn scale(
             }
             _ => events::normal(context, cluster, event, message.clone()).await,
         }
-        scaled.taken = Some(Readiness::Reconciling { reason, message });
+        scaled.applied = Some(Readiness::Reconciling { reason, message });
         match step {
             Step::Rebalance(digest) => scaled.balanced_over = Some(digest),
             Step::Abandon(slot, _) => {
@@ -87,7 +87,9 @@ pub(super) async fn scale(
                     .as_ref()
                     .and_then(|pod| pod.uid())
                     .unwrap_or_default();
-                apply::or_gone(apply::evict(&context.client, &namespace, &slot.name, &uid).await)?;
+                apply::ignore_not_found(
+                    apply::evict(&context.client, &namespace, &slot.name, &uid).await,
+                )?;
             }
             _ => {}
         }
@@ -95,11 +97,11 @@ pub(super) async fn scale(
     Ok(scaled)
 }
 
-async fn ask(
+async fn send_step(
     context: &Context,
     cluster: &Cluster,
-    found: &Found,
-    at: &BrokerEndpoint,
+    observed: &ObservedState,
+    endpoint: &BrokerEndpoint,
     step: &Step<'_>,
 ) -> Result<(), BrokerError> {
     let replace = |old: &Member, new: Option<&Member>| {
@@ -109,13 +111,13 @@ async fn ask(
         })
     };
     let change = match step {
-        Step::Join(slot) => return join(context, cluster, found, at, slot).await,
+        Step::Join(slot) => return join(context, cluster, observed, endpoint, slot).await,
         Step::Replace { old, new } => replace(old, *new),
         Step::Abandon(_, old) => replace(old, None),
         Step::ScaleIn(members) => Change::ScaleIn(ScaleIn {
             broker_ids: members.iter().map(|member| member.broker_id).collect(),
         }),
-        Step::Keep(member) => Change::Keep(member.broker_id),
+        Step::CancelRemoval(member) => Change::Keep(member.broker_id),
         Step::SetRack(member, zone) => Change::SetRack(SetRack {
             broker_id: member.broker_id,
             rack: (*zone).to_owned(),
@@ -125,34 +127,37 @@ async fn ask(
         }),
         Step::ElectPreferredLeaders => Change::Rebalance(Rebalance { leaders_only: true }),
     };
-    context.brokers.change_members(at, change).await
+    context.brokers.change_members(endpoint, change).await
 }
 
 async fn join(
     context: &Context,
     cluster: &Cluster,
-    found: &Found,
-    at: &BrokerEndpoint,
+    observed: &ObservedState,
+    endpoint: &BrokerEndpoint,
     slot: &Slot,
 ) -> Result<(), BrokerError> {
     // The IP address works immediately. The DNS names still work after their pods restart.
-    let members = found.quorum.iter().flat_map(|quorum| &quorum.members);
-    let named = members.map(|member| build::internal_address(cluster, &member.node_name));
+    let members = observed.quorum.iter().flat_map(|quorum| &quorum.members);
+    let dns_addresses = members.map(|member| build::internal_address(cluster, &member.node_name));
     let request = JoinClusterRequest {
-        cluster_id: found
+        cluster_id: observed
             .secret
             .as_ref()
             .and_then(|secret| secret.cluster_id.clone())
             .unwrap_or_default(),
         storage_id: slot.storage_id().cloned().unwrap_or_default(),
-        members: [at.address.clone()].into_iter().chain(named).collect(),
+        members: [endpoint.address.clone()]
+            .into_iter()
+            .chain(dns_addresses)
+            .collect(),
     };
-    let newcomer = slot.endpoint.as_ref().expect("its broker has responded");
-    context.brokers.join(newcomer, request).await
+    let joining = slot.endpoint.as_ref().expect("its broker has responded");
+    context.brokers.join(joining, request).await
 }
 
 /// Returns the condition reason, the event reason and their shared message.
-fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
+fn describe_step(step: &Step<'_>) -> (Reason, &'static str, String) {
     match step {
         Step::Join(slot) => (
             Reason::Scaling,
@@ -195,7 +200,7 @@ fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
                 format!("moving partitions off {}", pods.join(", ")),
             )
         }
-        Step::Keep(member) => (
+        Step::CancelRemoval(member) => (
             Reason::Scaling,
             "ScaleInCancelled",
             format!("pod {} stays in the cluster", member.node_name),
@@ -218,9 +223,9 @@ fn words(step: &Step<'_>) -> (Reason, &'static str, String) {
     }
 }
 
-fn refusal(step: &Step<'_>, error: &BrokerError) -> Readiness {
+fn rejection(step: &Step<'_>, error: &BrokerError) -> Readiness {
     match (step, error) {
-        (Step::ScaleIn(_), BrokerError::Refused { .. }) => Readiness::Stalled {
+        (Step::ScaleIn(_), BrokerError::Rejected { .. }) => Readiness::Stalled {
             reason: Reason::ScaleInRefused,
             message: format!(
                 "{error}. All brokers keep running; lower spec.replicationFactor of these Topics, or raise spec.replicas"

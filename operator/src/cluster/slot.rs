@@ -15,7 +15,7 @@ pub(super) struct Slot {
     pub(super) pod: Option<Pod>,
     pub(super) claim: Option<PersistentVolumeClaim>,
     /// The entry in the Cluster's status for the broker on this claim, matched by UID.
-    pub(super) known: BrokerStatus,
+    pub(super) last_status: BrokerStatus,
     /// The node on which the pod runs or last ran.
     pub(super) node: Node,
     /// Set if that node was deleted and the pod cannot be scheduled elsewhere.
@@ -25,7 +25,7 @@ pub(super) struct Slot {
     /// The broker's self-description, if it responded.
     pub(super) broker: Option<GetBrokerResponse>,
     /// The error, if the broker is running but did not respond.
-    pub(super) silence: Option<BrokerError>,
+    pub(super) describe_error: Option<BrokerError>,
 }
 
 /// The result of looking up a node.
@@ -82,8 +82,8 @@ impl Slot {
 
     /// Returns the UUID of the volume's data directory, as the broker last reported it.
     pub(super) fn storage_id(&self) -> Option<&String> {
-        let said = self.broker.as_ref().map(|broker| &broker.storage_id);
-        said.or(self.known.storage_id.as_ref())
+        let reported = self.broker.as_ref().map(|broker| &broker.storage_id);
+        reported.or(self.last_status.storage_id.as_ref())
     }
 
     /// The member whose data is on the volume.
@@ -109,7 +109,7 @@ impl Slot {
 
     /// Returns whether this is a new pod that no node has capacity for. It is not a member, so the
     /// cluster does not depend on it.
-    pub(super) fn waits_for_room(&self, quorum: &GetMembersResponse) -> bool {
+    pub(super) fn is_pending_capacity(&self, quorum: &GetMembersResponse) -> bool {
         self.unschedulable().is_some() && self.members(quorum).next().is_none()
     }
 

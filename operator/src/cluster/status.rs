@@ -7,7 +7,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
 use kube::ResourceExt as _;
 
-use super::dereference::Found;
+use super::dereference::ObservedState;
 use super::outcome::Outcome;
 use super::slot::{Node, Slot};
 use super::{build, claims, findings};
@@ -17,30 +17,31 @@ pub(super) fn status(
     old: &ClusterStatus,
     cluster: &Cluster,
     outcome: &Outcome,
-    found: &Found,
+    observed: &ObservedState,
 ) -> ClusterStatus {
     let now = Time(Timestamp::now());
     let generation = cluster.metadata.generation;
     let mut conditions = old.conditions.clone();
-    set_conditions(&mut conditions, &outcome.verdict, generation, &now);
+    set_conditions(&mut conditions, &outcome.readiness, generation, &now);
     let (name, namespace) = (cluster.name_any(), cluster.namespace().unwrap_or_default());
     let pinned = outcome.pinned.as_ref();
-    let count = |counts: fn(&&Slot) -> bool| found.slots.iter().filter(counts).count() as i32;
+    let count =
+        |predicate: fn(&&Slot) -> bool| observed.slots.iter().filter(predicate).count() as i32;
     // A scale-in unbalances the brokers even if it is cancelled.
-    let is_leaving = found
+    let is_leaving = observed
         .quorum
         .iter()
         .flat_map(|quorum| &quorum.members)
         .any(|member| member.leaving);
-    let mut findings = findings::of_brokers(old);
-    if let Some(now) = &found.findings {
+    let mut findings = findings::from_brokers(old);
+    if let Some(now) = &observed.findings {
         findings = findings::next(&findings, now.clone());
     }
-    findings.extend(found.placement.clone());
+    findings.extend(observed.placement.clone());
     ClusterStatus {
         observed_generation: generation,
         conditions,
-        cluster_id: found
+        cluster_id: observed
             .secret
             .as_ref()
             .and_then(|secret| secret.cluster_id.clone())
@@ -51,15 +52,15 @@ pub(super) fn status(
             .or_else(|| old.version.clone()),
         image: pinned
             .map(|pinned| pinned.image.clone())
-            .or_else(|| found.pinned_image(Some(old))),
-        tier: found.bucket.clone(),
+            .or_else(|| observed.pinned_image(Some(old))),
+        tier: observed.bucket.clone(),
         replicas: count(|slot| slot.pod.is_some()),
         ready_replicas: count(|slot| slot.is_ready()),
         selector: Some(build::selector(&name)),
-        brokers: found
+        brokers: observed
             .slots
             .iter()
-            .filter_map(|slot| broker(slot, found))
+            .filter_map(|slot| broker(slot, observed))
             .collect(),
         balanced_over: outcome
             .balanced_over
@@ -79,23 +80,23 @@ pub(super) fn status(
 }
 
 /// Returns the existing status with only the conditions updated.
-pub(super) fn with_verdict(cluster: &Cluster, verdict: &Readiness) -> ClusterStatus {
+pub(super) fn with_readiness(cluster: &Cluster, readiness: &Readiness) -> ClusterStatus {
     let mut status = cluster.status.clone().unwrap_or_default();
     let now = Time(Timestamp::now());
     let generation = cluster.metadata.generation;
-    set_conditions(&mut status.conditions, verdict, generation, &now);
+    set_conditions(&mut status.conditions, readiness, generation, &now);
     status
 }
 
 /// Returns the status of a slot that has a pod or a claim. An unreachable broker keeps its last
 /// reported values.
-fn broker(slot: &Slot, found: &Found) -> Option<BrokerStatus> {
+fn broker(slot: &Slot, observed: &ObservedState) -> Option<BrokerStatus> {
     if slot.pod.is_none() && slot.claim.is_none() {
         return None;
     }
-    let mut broker = slot.known.clone();
+    let mut broker = slot.last_status.clone();
     broker.pod.clone_from(&slot.name);
-    broker.joined |= found
+    broker.joined |= observed
         .quorum
         .as_ref()
         .is_some_and(|quorum| slot.member(quorum).is_some());

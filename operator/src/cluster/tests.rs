@@ -14,7 +14,7 @@ use headwater_crds::{Cluster, ClusterStatus, Readiness, Reason};
 use serde_json::Value;
 
 use super::build;
-use super::dereference::{Found, InternalSecret};
+use super::dereference::{InternalSecret, ObservedState};
 use super::outcome::Outcome;
 use super::slot::Slot;
 use super::status::status;
@@ -37,22 +37,22 @@ const MINIMAL: &str = include_str!("tests/minimal.yaml");
 const EVERYTHING: &str = include_str!("tests/everything.yaml");
 
 /// Observed state with only a credentials Secret that fits every tested backend.
-fn found() -> Found {
+fn observed_state() -> ObservedState {
     let keys = ["access_key_id", "secret_access_key", "credential.json"];
-    Found {
+    ObservedState {
         tier_keys: Some(keys.map(str::to_owned).into()),
-        ..Found::default()
+        ..ObservedState::default()
     }
 }
 
 fn valid(cluster: &Cluster) -> ValidCluster {
-    validate(cluster, &found(), &settings()).unwrap()
+    validate(cluster, &observed_state(), &settings()).unwrap()
 }
 
 /// Returns all children as one YAML document stream.
 fn children(cluster: &Cluster) -> String {
     let valid = valid(cluster);
-    let mut all = build::around_the_pod(cluster, &valid).unwrap();
+    let mut all = build::supporting_resources(cluster, &valid).unwrap();
     all.push(serde_json::to_value(build::disruption_budget(cluster, 1)).unwrap());
     let size = &cluster.spec.storage.size.0;
     all.push(serde_json::to_value(build::stateful_set(cluster, &valid, size)).unwrap());
@@ -65,14 +65,14 @@ fn children(cluster: &Cluster) -> String {
 
 /// Compares with a golden file. `HEADWATER_BLESS=1` rewrites the file.
 fn check(cluster_yaml: &str, file: &str, golden: &str) {
-    let made = children(&cluster(cluster_yaml));
+    let generated = children(&cluster(cluster_yaml));
     if std::env::var_os("HEADWATER_BLESS").is_some() {
         let path = format!("{}/src/cluster/tests/{file}", env!("CARGO_MANIFEST_DIR"));
-        std::fs::write(path, &made).unwrap();
+        std::fs::write(path, &generated).unwrap();
         return;
     }
     assert_eq!(
-        made, golden,
+        generated, golden,
         "{file}; a change of the pod template or the configuration restarts every broker when \
          its operator is upgraded. HEADWATER_BLESS=1 rewrites the file; review the diff before \
          you commit it"
@@ -80,7 +80,7 @@ fn check(cluster_yaml: &str, file: &str, golden: &str) {
 }
 
 #[test]
-fn a_minimal_cluster_becomes_these_children() {
+fn a_minimal_cluster_matches_its_golden_children() {
     check(
         MINIMAL,
         "minimal-children.yaml",
@@ -89,7 +89,7 @@ fn a_minimal_cluster_becomes_these_children() {
 }
 
 #[test]
-fn every_field_arrives_where_it_belongs() {
+fn a_cluster_with_every_field_matches_its_golden_children() {
     check(
         EVERYTHING,
         "everything-children.yaml",
@@ -99,147 +99,155 @@ fn every_field_arrives_where_it_belongs() {
 
 #[test]
 fn the_version_is_fixed_at_creation_and_does_not_follow_the_operator() {
-    let mut declared = cluster(MINIMAL);
-    assert_eq!(valid(&declared).image, settings().default_image);
+    let mut resource = cluster(MINIMAL);
+    assert_eq!(valid(&resource).image, settings().default_image);
     let pinned = "docker.io/headwater/headwater:0.0.9";
-    declared.status = Some(headwater_crds::ClusterStatus {
+    resource.status = Some(headwater_crds::ClusterStatus {
         version: Some("0.0.9".to_owned()),
         image: Some(pinned.to_owned()),
         ..Default::default()
     });
-    let old = valid(&declared);
+    let old = valid(&resource);
     assert_eq!(
         (old.image.as_str(), old.version.as_str()),
         (pinned, "0.0.9")
     );
-    declared.spec.version = Some("0.2.0".to_owned());
+    resource.spec.version = Some("0.2.0".to_owned());
     assert_eq!(
-        valid(&declared).image,
+        valid(&resource).image,
         "docker.io/headwater/headwater:0.2.0"
     );
 }
 
 #[test]
-fn a_resource_that_lost_its_status_keeps_the_image_that_runs() {
-    let mut declared = cluster(MINIMAL);
-    let mut earlier = valid(&declared);
+fn a_resource_that_lost_its_status_keeps_the_running_image() {
+    let mut resource = cluster(MINIMAL);
+    let mut earlier = valid(&resource);
     earlier.image = "example.com/hw:7".to_owned();
-    let found = Found {
-        stateful_set: Some(build::stateful_set(&declared, &earlier, "1Gi")),
-        ..Found::default()
+    let observed = ObservedState {
+        stateful_set: Some(build::stateful_set(&resource, &earlier, "1Gi")),
+        ..ObservedState::default()
     };
-    let image = |declared: &Cluster| validate(declared, &found, &settings()).unwrap().image;
-    assert_eq!(image(&declared), "example.com/hw:7");
+    let image = |resource: &Cluster| validate(resource, &observed, &settings()).unwrap().image;
+    assert_eq!(image(&resource), "example.com/hw:7");
     // This also holds if the first reconciliation applies nothing.
-    declared.metadata.generation = Some(1);
-    let refused = Outcome::of(paused());
-    let status = status(&ClusterStatus::default(), &declared, &refused, &found);
-    declared.status = Some(status);
-    assert_eq!(image(&declared), "example.com/hw:7");
+    resource.metadata.generation = Some(1);
+    let rejected = Outcome::of(paused());
+    let status = status(&ClusterStatus::default(), &resource, &rejected, &observed);
+    resource.status = Some(status);
+    assert_eq!(image(&resource), "example.com/hw:7");
 }
 
 #[test]
 fn pods_of_an_older_operator_get_the_anti_affinity_with_their_next_image() {
-    let mut declared = cluster(MINIMAL);
-    let mut older = valid(&declared);
+    let mut resource = cluster(MINIMAL);
+    let mut older = valid(&resource);
     older.omits_anti_affinity = true;
-    let running = build::stateful_set(&declared, &older, "1Gi");
-    let found = Found {
+    let running = build::stateful_set(&resource, &older, "1Gi");
+    let observed = ObservedState {
         stateful_set: Some(running.clone()),
-        ..Found::default()
+        ..ObservedState::default()
     };
-    let built = |declared: &Cluster| {
-        let valid = validate(declared, &found, &settings()).unwrap();
-        build::stateful_set(declared, &valid, "1Gi")
+    let built = |resource: &Cluster| {
+        let valid = validate(resource, &observed, &settings()).unwrap();
+        build::stateful_set(resource, &valid, "1Gi")
     };
-    assert_eq!(built(&declared), running);
-    declared.spec.version = Some("9.9.9".to_owned());
-    let pod = built(&declared).spec.unwrap().template.spec.unwrap();
+    assert_eq!(built(&resource), running);
+    resource.spec.version = Some("9.9.9".to_owned());
+    let pod = built(&resource).spec.unwrap().template.spec.unwrap();
     assert!(pod.affinity.unwrap().pod_anti_affinity.is_some());
 }
 
 #[test]
-fn a_changed_configuration_is_a_changed_template_and_other_changes_are_not() {
-    let template = |declared: &Cluster| {
-        let set = build::stateful_set(declared, &valid(declared), "1Gi");
+fn a_configuration_change_alters_the_pod_template_and_other_changes_do_not() {
+    let template = |resource: &Cluster| {
+        let set = build::stateful_set(resource, &valid(resource), "1Gi");
         serde_json::to_value(set.spec.unwrap().template).unwrap()
     };
     let before = template(&cluster(MINIMAL));
-    let mut declared = cluster(MINIMAL);
-    declared.spec.topic_namespaces = vec!["shop".to_owned()];
-    declared.spec.storage.size = headwater_crds::Quantity("9Gi".to_owned());
+    let mut resource = cluster(MINIMAL);
+    resource.spec.topic_namespaces = vec!["shop".to_owned()];
+    resource.spec.storage.size = headwater_crds::Quantity("9Gi".to_owned());
     assert_eq!(
-        template(&declared),
+        template(&resource),
         before,
         "the broker's startup settings are unchanged"
     );
     let key = "limits.connections_max".to_owned();
     let text = headwater_crds::ConfigText("100".to_owned());
-    declared.spec.config.insert(key, text);
-    assert_ne!(template(&declared), before);
+    resource.spec.config.insert(key, text);
+    assert_ne!(template(&resource), before);
 }
 
 #[test]
-fn resources_that_no_pod_can_have_are_refused() {
-    let judged = |yaml: &str| {
-        let mut declared = cluster(MINIMAL);
-        declared.spec.resources = Some(serde_yaml::from_str(yaml).unwrap());
-        validate(&declared, &found(), &settings())
+fn invalid_resource_requirements_are_rejected() {
+    let validate_resources = |yaml: &str| {
+        let mut resource = cluster(MINIMAL);
+        resource.spec.resources = Some(serde_yaml::from_str(yaml).unwrap());
+        validate(&resource, &observed_state(), &settings())
     };
-    let refused = |yaml: &str, words: &str| {
-        let verdict = judged(yaml).unwrap_err();
-        assert_eq!(verdict.reason(), Reason::InvalidSpec, "{yaml}");
-        assert!(verdict.message().contains(words), "{}", verdict.message());
+    let rejected = |yaml: &str, words: &str| {
+        let readiness = validate_resources(yaml).unwrap_err();
+        assert_eq!(readiness.reason(), Reason::InvalidSpec, "{yaml}");
+        assert!(
+            readiness.message().contains(words),
+            "{}",
+            readiness.message()
+        );
     };
-    refused(
+    rejected(
         "requests: {memory: 1Gi}",
         "the memory request 1Gi exceeds the limit 512Mi",
     );
-    refused(
+    rejected(
         "{requests: {cpu: 2}, limits: {cpu: 1500m}}",
         "lower spec.resources.requests.cpu",
     );
-    refused("requests: {cpu: -1}", "spec.resources.requests: cpu is -1");
-    refused(
+    rejected("requests: {cpu: -1}", "spec.resources.requests: cpu is -1");
+    rejected(
         "limits: {memory: -1}",
         "spec.resources.limits: memory is -1",
     );
     // The default request is lowered to the limit.
-    let little = judged("limits: {cpu: 50m}").unwrap();
-    assert_eq!(little.requests["cpu"], "50m");
-    let much = judged("{requests: {memory: 1Gi}, limits: {memory: 2Gi}}").unwrap();
+    let low_cpu = validate_resources("limits: {cpu: 50m}").unwrap();
+    assert_eq!(low_cpu.requests["cpu"], "50m");
+    let high_memory =
+        validate_resources("{requests: {memory: 1Gi}, limits: {memory: 2Gi}}").unwrap();
     assert_eq!(
-        (&*much.requests["cpu"], &*much.limits["memory"]),
+        (
+            &*high_memory.requests["cpu"],
+            &*high_memory.limits["memory"]
+        ),
         ("100m", "2Gi")
     );
 }
 
 #[test]
-fn what_cannot_be_is_refused_with_the_field_and_the_remedy() {
-    let refused = |declared: &Cluster, found: &Found| {
-        let verdict = validate(declared, found, &settings()).unwrap_err();
-        assert!(matches!(verdict, Readiness::Stalled { .. }));
-        (verdict.reason(), verdict.message().to_owned())
+fn an_invalid_spec_is_rejected_with_the_field_and_the_remedy() {
+    let rejected = |resource: &Cluster, observed: &ObservedState| {
+        let readiness = validate(resource, observed, &settings()).unwrap_err();
+        assert!(matches!(readiness, Readiness::Stalled { .. }));
+        (readiness.reason(), readiness.message().to_owned())
     };
-    let mut declared = cluster(EVERYTHING);
-    let pod = declared.spec.pod.as_mut().unwrap();
+    let mut resource = cluster(EVERYTHING);
+    let pod = resource.spec.pod.as_mut().unwrap();
     let label = ("app.kubernetes.io/name".to_owned(), "mine".to_owned());
     pod.labels.extend([label]);
-    let (reason, message) = refused(&declared, &found());
+    let (reason, message) = rejected(&resource, &observed_state());
     assert_eq!(reason, Reason::InvalidSpec);
     assert!(
         message.starts_with("spec.pod.labels: app.kubernetes.io/name"),
         "{message}"
     );
 
-    let found = Found {
+    let observed = ObservedState {
         secret: Some(InternalSecret {
             secret: "hunter2".to_owned(),
             ..InternalSecret::default()
         }),
-        ..Found::default()
+        ..ObservedState::default()
     };
-    let (reason, message) = refused(&cluster(MINIMAL), &found);
+    let (reason, message) = rejected(&cluster(MINIMAL), &observed);
     assert_eq!(reason, Reason::NameTaken);
     assert!(
         message.contains("Secret demo-internal") && !message.contains("hunter2"),
@@ -248,9 +256,9 @@ fn what_cannot_be_is_refused_with_the_field_and_the_remedy() {
 }
 
 #[test]
-fn the_pod_meets_the_restricted_standard() {
-    let declared = cluster(MINIMAL);
-    let set = build::stateful_set(&declared, &valid(&declared), "1Gi");
+fn the_pod_meets_the_restricted_pod_security_standard() {
+    let resource = cluster(MINIMAL);
+    let set = build::stateful_set(&resource, &valid(&resource), "1Gi");
     let pod = serde_json::to_value(set.spec.unwrap().template.spec.unwrap()).unwrap();
     let at = |path: &str| pod.pointer(path).cloned().unwrap_or(Value::Null);
     assert_eq!(at("/securityContext/runAsNonRoot"), true);
@@ -276,8 +284,8 @@ fn the_pod_meets_the_restricted_standard() {
 }
 
 #[test]
-fn a_disk_of_another_cluster_is_told_from_this_ones() {
-    let found = |known: Option<&str>, formed, on_disk: &str| Found {
+fn a_disk_of_another_cluster_is_detected() {
+    let observed_with = |known: Option<&str>, formed, on_disk: &str| ObservedState {
         secret: Some(InternalSecret {
             cluster_id: known.map(str::to_owned),
             formed,
@@ -290,30 +298,30 @@ fn a_disk_of_another_cluster_is_told_from_this_ones() {
             }),
             ..Slot::default()
         }],
-        ..Found::default()
+        ..ObservedState::default()
     };
-    assert!(found(Some("a"), true, "b").is_another_cluster());
-    assert!(!found(Some("a"), true, "a").is_another_cluster());
+    assert!(observed_with(Some("a"), true, "b").is_foreign_cluster());
+    assert!(!observed_with(Some("a"), true, "a").is_foreign_cluster());
     assert!(
-        !found(Some("a"), false, "b").is_another_cluster(),
+        !observed_with(Some("a"), false, "b").is_foreign_cluster(),
         "it was never formed"
     );
-    assert!(!found(None, false, "b").is_another_cluster());
+    assert!(!observed_with(None, false, "b").is_foreign_cluster());
 }
 
 #[test]
-fn a_configuration_is_judged_with_the_memory_that_it_will_have() {
-    let mut declared = cluster(MINIMAL);
-    let judged = valid(&declared).configuration_with_memory();
+fn a_configuration_is_validated_with_the_new_memory_limit() {
+    let mut resource = cluster(MINIMAL);
+    let configuration = valid(&resource).configuration_with_memory();
     assert!(
-        judged.ends_with("memory.limit_bytes: 536870912\n"),
-        "{judged}"
+        configuration.ends_with("memory.limit_bytes: 536870912\n"),
+        "{configuration}"
     );
     let key = "memory.limit_bytes".to_owned();
-    let own = headwater_crds::ConfigText("300MiB".to_owned());
-    declared.spec.config.insert(key, own);
-    let judged = valid(&declared).configuration_with_memory();
-    assert_eq!(judged.matches("memory.limit_bytes").count(), 1);
+    let limit = headwater_crds::ConfigText("300MiB".to_owned());
+    resource.spec.config.insert(key, limit);
+    let configuration = valid(&resource).configuration_with_memory();
+    assert_eq!(configuration.matches("memory.limit_bytes").count(), 1);
 }
 
 #[test]
@@ -325,12 +333,12 @@ fn an_image_that_never_served_is_not_pinned() {
     let ready = Readiness::Ready {
         message: String::new(),
     };
-    let mut declared = cluster(MINIMAL);
+    let mut resource = cluster(MINIMAL);
     assert!(
-        super::converge::pins(&declared, &failing),
+        super::converge::should_pin(&resource, &failing),
         "the operator's default image is pinned at creation"
     );
-    declared.spec.version = Some("9.9.9".to_owned());
-    assert!(!super::converge::pins(&declared, &failing));
-    assert!(super::converge::pins(&declared, &ready));
+    resource.spec.version = Some("9.9.9".to_owned());
+    assert!(!super::converge::should_pin(&resource, &failing));
+    assert!(super::converge::should_pin(&resource, &ready));
 }

@@ -6,8 +6,8 @@ use headwater_crds::{Cluster, Quantity, Readiness, Reason, ResourcesSpec, specif
 use headwater_settings::Form;
 use kube::ResourceExt as _;
 
-use super::dereference::Found;
-use super::{applied, build, members};
+use super::dereference::ObservedState;
+use super::{build, immutable, members};
 use crate::context::Settings;
 
 /// Default termination grace period, in which a broker transfers leadership, ends its streams and
@@ -83,11 +83,11 @@ pub(super) fn paused() -> Readiness {
 /// Validates a Cluster's spec and its tier credentials.
 pub(super) fn validate(
     cluster: &Cluster,
-    found: &Found,
+    observed: &ObservedState,
     settings: &Settings,
 ) -> Result<ValidCluster, Readiness> {
-    let valid = validate_spec(cluster, found, settings)?;
-    check_tier_secret(cluster, found, &valid.namespace)?;
+    let valid = validate_spec(cluster, observed, settings)?;
+    check_tier_secret(cluster, observed, &valid.namespace)?;
     Ok(valid)
 }
 
@@ -95,14 +95,14 @@ pub(super) fn validate(
 /// without the tier's Secret.
 pub(super) fn validate_spec(
     cluster: &Cluster,
-    found: &Found,
+    observed: &ObservedState,
     settings: &Settings,
 ) -> Result<ValidCluster, Readiness> {
     let invalid = |message: String| Readiness::Stalled {
         reason: Reason::InvalidSpec,
         message,
     };
-    if let Some(secret) = &found.secret
+    if let Some(secret) = &observed.secret
         && !secret.is_usable()
     {
         let name = headwater_crds::internal_secret_name(&cluster.name_any());
@@ -124,7 +124,7 @@ pub(super) fn validate_spec(
             )));
         }
     }
-    if let Some(message) = applied::contradiction(cluster, found) {
+    if let Some(message) = immutable::violation(cluster, observed) {
         return Err(invalid(message));
     }
     let tier = spec.tier.as_ref();
@@ -134,12 +134,12 @@ pub(super) fn validate_spec(
         .unwrap_or(GRACE_SECONDS_DEFAULT);
     let configuration = configuration(cluster, &namespace, grace_seconds).map_err(invalid)?;
     let (requests, limits) = resources(cluster).map_err(invalid)?;
-    let (image, version) = image(cluster, found, settings);
+    let (image, version) = image(cluster, observed, settings);
     Ok(ValidCluster {
         name: cluster.name_any(),
         namespace,
-        pods: members::pods(cluster, found),
-        omits_anti_affinity: runs_without_anti_affinity(cluster, found, &image),
+        pods: members::pods(cluster, observed),
+        omits_anti_affinity: runs_without_anti_affinity(cluster, observed, &image),
         image,
         version,
         configuration,
@@ -151,10 +151,10 @@ pub(super) fn validate_spec(
     })
 }
 
-fn runs_without_anti_affinity(cluster: &Cluster, found: &Found, image: &str) -> bool {
-    let set = found.stateful_set.iter();
+fn runs_without_anti_affinity(cluster: &Cluster, observed: &ObservedState, image: &str) -> bool {
+    let set = observed.stateful_set.iter();
     let template = set.filter_map(|set| set.spec.as_ref()?.template.spec.as_ref());
-    let pods = found.slots.iter();
+    let pods = observed.slots.iter();
     let pods = pods.filter_map(|slot| slot.pod.as_ref()?.spec.as_ref());
     template.chain(pods).any(|pod| {
         let mut containers = pod.containers.iter();
@@ -164,7 +164,11 @@ fn runs_without_anti_affinity(cluster: &Cluster, found: &Found, image: &str) -> 
 }
 
 /// A missing or incomplete Secret blocks all changes, but does not affect running brokers.
-fn check_tier_secret(cluster: &Cluster, found: &Found, namespace: &str) -> Result<(), Readiness> {
+fn check_tier_secret(
+    cluster: &Cluster,
+    observed: &ObservedState,
+    namespace: &str,
+) -> Result<(), Readiness> {
     let Some(tier) = &cluster.spec.tier else {
         return Ok(());
     };
@@ -172,13 +176,13 @@ fn check_tier_secret(cluster: &Cluster, found: &Found, namespace: &str) -> Resul
         return Ok(());
     };
     let (name, needed) = (&secret.name, tier.secret_keys());
-    let there = found.tier_keys.as_ref();
-    let lacks = |key: &&&str| !there.is_some_and(|keys| keys.contains(**key));
+    let present_keys = observed.tier_keys.as_ref();
+    let lacks = |key: &&&str| !present_keys.is_some_and(|keys| keys.contains(**key));
     let missing: Vec<&str> = needed.iter().filter(lacks).copied().collect();
     if missing.is_empty() {
         return Ok(());
     }
-    let message = match there {
+    let message = match present_keys {
         None => {
             let files: Vec<String> = needed
                 .iter()
@@ -207,16 +211,16 @@ fn check_tier_secret(cluster: &Cluster, found: &Found, namespace: &str) -> Resul
 
 /// Returns the image and version to run: from the spec, else the pinned ones, else the operator's.
 /// A resource restored from a backup without its status keeps the running image.
-fn image(cluster: &Cluster, found: &Found, settings: &Settings) -> (String, String) {
+fn image(cluster: &Cluster, observed: &ObservedState, settings: &Settings) -> (String, String) {
     let spec = &cluster.spec;
     let status = cluster.status.as_ref();
     let pinned_version = status.and_then(|status| status.version.clone());
-    let own_version = env!("CARGO_PKG_VERSION").to_owned();
+    let operator_version = env!("CARGO_PKG_VERSION").to_owned();
     let version = spec
         .version
         .clone()
         .or(pinned_version)
-        .unwrap_or(own_version);
+        .unwrap_or(operator_version);
     if let Some(reference) = spec
         .image
         .as_ref()
@@ -227,7 +231,7 @@ fn image(cluster: &Cluster, found: &Found, settings: &Settings) -> (String, Stri
     if spec.version.is_some() {
         return (tagged(&settings.default_image, &version), version);
     }
-    let pinned = found.pinned_image(status);
+    let pinned = observed.pinned_image(status);
     (
         pinned.unwrap_or_else(|| settings.default_image.clone()),
         version,
@@ -281,9 +285,9 @@ fn resources(cluster: &Cluster) -> Result<(Amounts, Amounts), String> {
         lower.cloned().unwrap_or(default)
     });
     for (key, request) in &requests {
-        let asked = amount("requests", key, request)?;
+        let requested = amount("requests", key, request)?;
         if let Some(limit) = limits.get(key)
-            && limit.amount() < Some(asked)
+            && limit.amount() < Some(requested)
         {
             return Err(format!(
                 "spec.resources: the {key} request {request} exceeds the limit {limit}; lower \
@@ -322,7 +326,7 @@ fn configuration(cluster: &Cluster, namespace: &str, grace_seconds: i64) -> Resu
         let number = setting.form.parse(&text).map_err(|problem| {
             format!("spec.topicDefaults.{}: `{text}` {problem}", setting.field)
         })?;
-        keys.insert(key, in_configuration(setting.form, number));
+        keys.insert(key, format_config_value(setting.form, number));
     }
     if let Some(tier) = &spec.tier {
         keys.insert("tier.url", tier.url());
@@ -341,7 +345,7 @@ fn configuration(cluster: &Cluster, namespace: &str, grace_seconds: i64) -> Resu
 
 /// Formats a value in its base unit, so that all broker versions can parse it and an equivalent
 /// spelling in the spec causes no restart.
-fn in_configuration(form: Form, number: i64) -> String {
+fn format_config_value(form: Form, number: i64) -> String {
     match (form, number) {
         (Form::TimeOrForever(..), -1) => "forever".to_owned(),
         (Form::SizeOrUnlimited(..), -1) => "unlimited".to_owned(),
@@ -369,10 +373,10 @@ mod tests {
     }
 
     #[test]
-    fn the_own_version_keeps_the_tag_that_the_operator_was_given() {
-        let own = env!("CARGO_PKG_VERSION");
+    fn the_operator_version_keeps_the_configured_tag() {
+        let operator_version = env!("CARGO_PKG_VERSION");
         assert_eq!(
-            tagged("example.com/hw:0.1.0-abc", own),
+            tagged("example.com/hw:0.1.0-abc", operator_version),
             "example.com/hw:0.1.0-abc"
         );
     }

@@ -34,9 +34,9 @@ pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> Str
     let volumes: Api<PersistentVolume> = Api::all(context.client.clone());
     let volume = match volumes.get(volume).await {
         Ok(volume) => volume,
-        Err(error) => return kept(unreadable("get persistentvolumes", &error)),
+        Err(error) => return kept(describe_failure("get persistentvolumes", &error)),
     };
-    let (key, value) = match only_host(&volume, node) {
+    let (key, value) = match sole_host(&volume, node) {
         Some(Host::Named) => return Stranded::LostWithNode,
         Some(Host::Labelled(key, value)) => (key, value),
         None => {
@@ -50,11 +50,11 @@ pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> Str
     match placement::nodes(context).list_metadata(&labelled).await {
         Ok(nodes) if nodes.items.is_empty() => Stranded::LostWithNode,
         Ok(_) => kept(format!("another node has its label {key}={value}")),
-        Err(error) => kept(unreadable("list nodes", &error)),
+        Err(error) => kept(describe_failure("list nodes", &error)),
     }
 }
 
-fn unreadable(request: &str, error: &kube::Error) -> String {
+fn describe_failure(request: &str, error: &kube::Error) -> String {
     match error {
         kube::Error::Api(status) if status.code == 403 => {
             format!("the operator lacks permission to {request}")
@@ -66,7 +66,7 @@ fn unreadable(request: &str, error: &kube::Error) -> String {
 
 /// Returns the only host that can mount the volume, if there is one. Terms are ORed, so all must
 /// name the same host.
-fn only_host<'a>(volume: &'a PersistentVolume, node: &str) -> Option<Host<'a>> {
+fn sole_host<'a>(volume: &'a PersistentVolume, node: &str) -> Option<Host<'a>> {
     let affinity = volume.spec.as_ref()?.node_affinity.as_ref()?;
     let terms = affinity.required.as_ref()?.node_selector_terms.iter();
     let mut hosts = terms.map(|term| host_of(term, node));
@@ -122,7 +122,7 @@ mod tests {
     }
 
     fn is_bound_to_host(terms: &[Value]) -> bool {
-        only_host(&serde_json::from_value(volume(terms)).unwrap(), "n1").is_some()
+        sole_host(&serde_json::from_value(volume(terms)).unwrap(), "n1").is_some()
     }
 
     #[test]
@@ -170,7 +170,7 @@ mod tests {
                     _ => (200, volume(&[term(&[(HOSTNAME, &["n1"])])])),
                 })
             });
-            match classify(&fake::context_on(client), "pv", "n1").await {
+            match classify(&fake::context_with_client(client), "pv", "n1").await {
                 Stranded::LostWithNode => "lost".to_owned(),
                 Stranded::Kept(why) => why,
             }

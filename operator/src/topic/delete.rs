@@ -9,7 +9,7 @@ use kube::ResourceExt as _;
 use kube::api::Api;
 use kube::runtime::controller::Action;
 
-use super::dereference::Found;
+use super::dereference::ObservedState;
 use super::{Error, RETRY_AFTER, now, status};
 use crate::brokers::BrokerError;
 use crate::context::Context;
@@ -23,26 +23,26 @@ pub(super) async fn delete(
     context: &Context,
     api: &Api<Topic>,
     topic: &Topic,
-    found: &Found,
+    observed: &ObservedState,
 ) -> Result<Action, Error> {
     if !apply::has_finalizer(topic, TOPIC_FINALIZER) {
         return Ok(Action::await_change());
     }
-    if topic.spec.deletion_policy == DeletionPolicy::Delete && found.may_delete() {
-        match remove(context, topic, found).await {
+    if topic.spec.deletion_policy == DeletionPolicy::Delete && observed.may_delete() {
+        match delete_bound_topic(context, topic, observed).await {
             Ok((reason, note)) => events::normal(context, topic, reason, note).await,
-            Err(error) if waits(context, topic).await => {
+            Err(error) if should_wait(context, topic).await => {
                 let message = format!(
                     "waiting for the cluster to delete the topic: {error}; `headwater k8s \
                      unstick` removes the finalizer and keeps the records"
                 );
-                let verdict = Readiness::Reconciling {
+                let readiness = Readiness::Reconciling {
                     reason: Reason::Deleting,
                     message,
                 };
                 let old = topic.status.clone().unwrap_or_default();
-                let new = status::status(&old, topic, &verdict, None, &now());
-                apply::status(api, topic, topic.status.as_ref(), &new).await?;
+                let new = status::status(&old, topic, &readiness, None, &now());
+                apply::update_status(api, topic, topic.status.as_ref(), &new).await?;
                 return Ok(Action::requeue(RETRY_AFTER));
             }
             Err(_) => {
@@ -55,18 +55,18 @@ pub(super) async fn delete(
             }
         }
     }
-    apply::finalizer(api, topic, TOPIC_FINALIZER, false).await?;
+    apply::set_finalizer(api, topic, TOPIC_FINALIZER, false).await?;
     Ok(Action::await_change())
 }
 
 /// Deletes the topic bound to this resource. Returns the reason and note of the event to publish.
-async fn remove(
+async fn delete_bound_topic(
     context: &Context,
     topic: &Topic,
-    found: &Found,
+    observed: &ObservedState,
 ) -> Result<(&'static str, String), BrokerError> {
     let name = topic.full_name();
-    let Some(at) = found.brokers.endpoint() else {
+    let Some(endpoint) = observed.brokers.endpoint() else {
         return Err(BrokerError::Unreachable(
             "its address is not known".to_owned(),
         ));
@@ -80,7 +80,7 @@ async fn remove(
     Ok(
         match context
             .brokers
-            .delete_topic(at, name.clone(), id.clone())
+            .delete_topic(endpoint, name.clone(), id.clone())
             .await?
         {
             true => (
@@ -97,10 +97,10 @@ async fn remove(
 
 /// Returns whether to keep waiting for unreachable brokers. A terminating namespace is blocked for
 /// at most `TERMINATING_WAIT`.
-async fn waits(context: &Context, topic: &Topic) -> bool {
+async fn should_wait(context: &Context, topic: &Topic) -> bool {
     let since = topic.metadata.deletion_timestamp.as_ref();
     let waited = since.map(|since| Timestamp::now().duration_since(since.0).as_secs());
-    let enough = waited.is_some_and(|waited| waited > TERMINATING_WAIT.as_secs() as i64);
+    let timed_out = waited.is_some_and(|waited| waited > TERMINATING_WAIT.as_secs() as i64);
     let namespace = topic.namespace().unwrap_or_default();
-    !(enough && context.is_terminating(&namespace).await)
+    !(timed_out && context.is_terminating(&namespace).await)
 }

@@ -3,63 +3,66 @@
 use headwater_crds::Topic;
 use kube::ResourceExt as _;
 
-use crate::context::{Context, Declared};
-use crate::directory::Whereabouts;
+use crate::context::{ClusterLookup, Context};
+use crate::directory::Endpoints;
 
 /// The observed state of the objects that a Topic refers to.
-pub(super) struct Found {
-    pub(super) cluster: Declared,
-    pub(super) brokers: Whereabouts,
+pub(super) struct ObservedState {
+    pub(super) cluster: ClusterLookup,
+    pub(super) brokers: Endpoints,
     /// Another Topic, as `namespace/name`, that declares the same topic and takes precedence.
-    pub(super) rival: Option<String>,
+    pub(super) conflicting: Option<String>,
 }
 
-impl Found {
+impl ObservedState {
     /// Returns whether the state is still unknown because the operator has just started.
-    pub(super) fn is_early(&self) -> bool {
+    pub(super) fn is_unknown(&self) -> bool {
         match self.cluster {
-            Declared::NotListed => true,
-            Declared::Is(_) => self.brokers == Whereabouts::NotLooked,
-            Declared::NotOperated | Declared::Absent => false,
+            ClusterLookup::NotListed => true,
+            ClusterLookup::Present(_) => self.brokers == Endpoints::Unknown,
+            ClusterLookup::NotOperated | ClusterLookup::Absent => false,
         }
     }
 
     /// Returns whether this resource owns the topic and its cluster still exists.
     pub(super) fn may_delete(&self) -> bool {
         match &self.cluster {
-            Declared::Is(cluster) => {
-                self.rival.is_none() && cluster.metadata.deletion_timestamp.is_none()
+            ClusterLookup::Present(cluster) => {
+                self.conflicting.is_none() && cluster.metadata.deletion_timestamp.is_none()
             }
-            Declared::NotOperated | Declared::NotListed | Declared::Absent => false,
+            ClusterLookup::NotOperated | ClusterLookup::NotListed | ClusterLookup::Absent => false,
         }
     }
 }
 
 /// Reads the observed state from the caches.
-pub(super) fn dereference(context: &Context, topic: &Topic) -> Found {
+pub(super) fn dereference(context: &Context, topic: &Topic) -> ObservedState {
     let (namespace, name) = topic.cluster();
     let all = context.all_topics();
-    Found {
+    ObservedState {
         cluster: context.cluster(namespace, name),
         brokers: context
             .directory
             .get(&(namespace.to_owned(), name.to_owned())),
-        rival: rival(topic, all.iter().map(|other| &**other)),
+        conflicting: conflicting_topic(topic, all.iter().map(|other| &**other)),
     }
 }
 
 /// Returns another Topic that declares the same topic and takes precedence. The one bound to the
 /// topic wins, then the oldest, then the one with the smaller UID.
-pub(super) fn rival<'a>(topic: &Topic, all: impl Iterator<Item = &'a Topic>) -> Option<String> {
+pub(super) fn conflicting_topic<'a>(
+    topic: &Topic,
+    all: impl Iterator<Item = &'a Topic>,
+) -> Option<String> {
     let rank = |topic: &Topic| {
         let created = topic.creation_timestamp().map(|time| time.0);
         (!topic.is_bound(), created, topic.uid())
     };
-    let own = rank(topic);
+    let own_rank = rank(topic);
     let mut others = all
         .filter(|other| other.names() == topic.names() && other.cluster() == topic.cluster())
         .filter(|other| other.uid() != topic.uid() && other.metadata.deletion_timestamp.is_none());
-    let rival = others.find(|other| rank(other) < own)?;
-    let namespace = rival.namespace().unwrap_or_default();
-    Some(format!("{namespace}/{}", rival.name_any()))
+    let conflicting = others.find(|other| rank(other) < own_rank)?;
+    let namespace = conflicting.namespace().unwrap_or_default();
+    Some(format!("{namespace}/{}", conflicting.name_any()))
 }

@@ -20,10 +20,10 @@ const UNITS: Units = Units {
 
 /// The announcement of a change's effect.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Told {
+pub(super) struct Notice {
     pub(super) note: String,
     /// Whether to publish a warning, because the change uses disk space or deletes records.
-    pub(super) warns: bool,
+    pub(super) is_warning: bool,
 }
 
 /// Returns whether changing these paths may have an effect to announce.
@@ -35,33 +35,33 @@ pub(super) fn is_possible(paths: &[String]) -> bool {
 
 /// Describes the effect of changing the effective config from `before` to `after`, or returns
 /// `None` if there is none.
-pub(super) fn told(
+pub(super) fn notice(
     before: &v1::TopicConfig,
     after: &v1::TopicConfig,
     has_tier: bool,
-) -> Option<Told> {
+) -> Option<Notice> {
     let (before, after) = ((*before).into(), (*after).into());
     let deleted = delete_effect(&before, &after, UNITS);
     let moved = tiering_effect(&before, &after, UNITS).filter(|_| has_tier);
-    let warns = deleted.is_some()
+    let is_warning = deleted.is_some()
         || moved
             .as_ref()
             .is_some_and(|effect| effect.needs_confirmation);
-    let says = deleted
+    let descriptions = deleted
         .into_iter()
         .chain(moved)
         .map(|effect| effect.description);
-    let says: Vec<String> = says.collect();
-    (!says.is_empty()).then(|| Told {
-        note: says.join("; "),
-        warns,
+    let descriptions: Vec<String> = descriptions.collect();
+    (!descriptions.is_empty()).then(|| Notice {
+        note: descriptions.join("; "),
+        is_warning,
     })
 }
 
-impl Told {
+impl Notice {
     /// Publishes the notice as an event on the Topic.
     pub(super) async fn publish(self, context: &Context, topic: &Topic) {
-        match self.warns {
+        match self.is_warning {
             true => events::warning(context, topic, REASON, self.note).await,
             false => events::normal(context, topic, REASON, self.note).await,
         }

@@ -27,10 +27,10 @@ use kube::runtime::watcher;
 use tokio::sync::watch;
 
 use self::plan::Step;
-use self::validate::Refusal;
+use self::validate::Rejection;
 use crate::brokers::BrokerError;
-use crate::context::{Context, Declared};
-use crate::{RECONCILE_TIMEOUT, apply, events, until};
+use crate::context::{ClusterLookup, Context};
+use crate::{RECONCILE_TIMEOUT, apply, events, wait_for_stop};
 
 /// Maximum number of Topics reconciled concurrently.
 const CONCURRENCY: u16 = 16;
@@ -38,9 +38,9 @@ const CONCURRENCY: u16 = 16;
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 /// Time for which an operator leaves a new Topic of an unmanaged Cluster to other operators, before
 /// reporting that no operator manages it.
-const ELSEWHERE_WAIT: SignedDuration = SignedDuration::from_secs(15);
+const OTHER_OPERATOR_WAIT: SignedDuration = SignedDuration::from_secs(15);
 /// Requeue delay after the cluster rejected a request.
-const REFUSED_RETRY_AFTER: Duration = Duration::from_secs(60);
+const REJECTED_RETRY_AFTER: Duration = Duration::from_secs(60);
 
 /// An error that ends a reconciliation early.
 #[derive(Debug, thiserror::Error)]
@@ -50,7 +50,7 @@ enum Error {
     Kubernetes(#[from] kube::Error),
     /// The reconciliation exceeded its timeout.
     #[error("reconciliation timed out after {} s", RECONCILE_TIMEOUT.as_secs())]
-    Slow,
+    Timeout,
 }
 
 /// Runs the controller until stopped.
@@ -63,7 +63,7 @@ pub(crate) async fn run(
     let controller = Controller::new(all, watcher::Config::default())
         .with_config(Config::default().concurrency(CONCURRENCY))
         .reconcile_on(woken)
-        .graceful_shutdown_on(until(stopped));
+        .graceful_shutdown_on(wait_for_stop(stopped));
     drop(context.topics.set(controller.store()));
     controller
         .run(reconcile, retry, context)
@@ -83,26 +83,26 @@ fn retry(topic: Arc<Topic>, error: &Error, _: Arc<Context>) -> Action {
 async fn reconcile(topic: Arc<Topic>, context: Arc<Context>) -> Result<Action, Error> {
     let started = std::time::Instant::now();
     let once = tokio::time::timeout(RECONCILE_TIMEOUT, reconcile_once(&topic, &context));
-    let result = once.await.unwrap_or(Err(Error::Slow));
+    let result = once.await.unwrap_or(Err(Error::Timeout));
     if let Err(error) = &result {
         // If the status update fails too, the error is still logged.
-        drop(tokio::time::timeout(RETRY_AFTER, tell(&topic, &context, error)).await);
+        drop(tokio::time::timeout(RETRY_AFTER, report_error(&topic, &context, error)).await);
     }
     context
         .metrics
-        .reconciled("Topic", result.is_ok(), started.elapsed());
+        .record_reconciliation("Topic", result.is_ok(), started.elapsed());
     result
 }
 
 /// Writes the error that ended a reconciliation to the status.
-async fn tell(topic: &Topic, context: &Context, error: &Error) -> Result<(), Error> {
+async fn report_error(topic: &Topic, context: &Context, error: &Error) -> Result<(), Error> {
     let api = api(topic, context);
-    let Some(topic) = apply::present(&api, topic).await? else {
+    let Some(topic) = apply::get_latest(&api, topic).await? else {
         return Ok(());
     };
     let old = topic.status.clone().unwrap_or_default();
     let new = status::status(&old, &topic, &Readiness::error(error), None, &now());
-    Ok(apply::status(&api, &topic, topic.status.as_ref(), &new).await?)
+    Ok(apply::update_status(&api, &topic, topic.status.as_ref(), &new).await?)
 }
 
 fn api(topic: &Topic, context: &Context) -> Api<Topic> {
@@ -114,47 +114,47 @@ fn now() -> Time {
     Time(Timestamp::now())
 }
 
-async fn reconcile_once(seen: &Topic, context: &Context) -> Result<Action, Error> {
-    let api = api(seen, context);
-    let found = dereference::dereference(context, seen);
-    if found.is_early() {
+async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Error> {
+    let api = api(cached, context);
+    let observed = dereference::dereference(context, cached);
+    if observed.is_unknown() {
         // Wait until the Clusters have been listed and observed.
         return Ok(Action::requeue(RETRY_AFTER));
     }
-    let Some(topic) = &apply::present(&api, seen).await? else {
+    let Some(topic) = &apply::get_latest(&api, cached).await? else {
         return Ok(Action::await_change());
     };
     let old = topic.status.clone().unwrap_or_default();
-    let operated = !matches!(found.cluster, Declared::NotOperated);
-    if !operated && status::is_of_another_operator(&old) {
+    let is_managed = !matches!(observed.cluster, ClusterLookup::NotOperated);
+    if !is_managed && status::is_written_by_another_operator(&old) {
         return Ok(Action::await_change());
     }
-    if !operated && old.conditions.is_empty() && is_new(topic) {
+    if !is_managed && old.conditions.is_empty() && is_new(topic) {
         return Ok(Action::requeue(RETRY_AFTER));
     }
     if topic.metadata.deletion_timestamp.is_some() {
-        return delete::delete(context, &api, topic, &found).await;
+        return delete::delete(context, &api, topic, &observed).await;
     }
     // Without a cluster there is nothing to delete, and nothing may wait for it.
-    let deletes = topic.spec.deletion_policy == DeletionPolicy::Delete
-        && matches!(found.cluster, Declared::Is(_));
-    apply::finalizer(&api, topic, TOPIC_FINALIZER, deletes).await?;
+    let deletes_data = topic.spec.deletion_policy == DeletionPolicy::Delete
+        && matches!(observed.cluster, ClusterLookup::Present(_));
+    apply::set_finalizer(&api, topic, TOPIC_FINALIZER, deletes_data).await?;
 
-    let (verdict, facts) = match validate::validate(topic, &found) {
-        Err(Refusal(verdict)) => (verdict, None),
+    let (readiness, state) = match validate::validate(topic, &observed) {
+        Err(Rejection(readiness)) => (readiness, None),
         Ok(valid) => match converge(context, topic, &valid).await {
-            Ok(facts) => (status::verdict(&facts), Some(facts)),
-            Err(error) => (failed(&error), None),
+            Ok(state) => (status::readiness(&state), Some(state)),
+            Err(error) => (error_readiness(&error), None),
         },
     };
-    let new = status::status(&old, topic, &verdict, facts.as_ref(), &now());
-    apply::status(&api, topic, topic.status.as_ref(), &new).await?;
-    if let Readiness::Stalled { reason, message } = &verdict
+    let new = status::status(&old, topic, &readiness, state.as_ref(), &now());
+    apply::update_status(&api, topic, topic.status.as_ref(), &new).await?;
+    if let Readiness::Stalled { reason, message } = &readiness
         && headwater_crds::ready_reason(&old.conditions) != Some(reason.as_str())
     {
         events::warning(context, topic, reason.as_str(), message.clone()).await;
     }
-    Ok(match verdict {
+    Ok(match readiness {
         // The conflicting resource may be deleted without triggering an event here.
         Readiness::Reconciling { .. }
         | Readiness::Stalled {
@@ -165,7 +165,7 @@ async fn reconcile_once(seen: &Topic, context: &Context) -> Result<Action, Error
         Readiness::Stalled {
             reason: Reason::Refused,
             ..
-        } => Action::requeue(REFUSED_RETRY_AFTER),
+        } => Action::requeue(REJECTED_RETRY_AFTER),
         // Changes to the resource, its Cluster or the topic trigger a reconciliation.
         Readiness::Ready { .. } | Readiness::Stalled { .. } => Action::await_change(),
     })
@@ -174,7 +174,7 @@ async fn reconcile_once(seen: &Topic, context: &Context) -> Result<Action, Error
 /// Returns whether the Topic is so new that its Cluster's operator may not have seen it yet.
 fn is_new(topic: &Topic) -> bool {
     let created = topic.creation_timestamp();
-    created.is_some_and(|created| Timestamp::now().duration_since(created.0) < ELSEWHERE_WAIT)
+    created.is_some_and(|created| Timestamp::now().duration_since(created.0) < OTHER_OPERATOR_WAIT)
 }
 
 /// Reconciles the topic with the spec and returns its resulting state.
@@ -182,37 +182,37 @@ async fn converge(
     context: &Context,
     topic: &Topic,
     valid: &validate::ValidTopic,
-) -> Result<status::Facts, BrokerError> {
-    let at = &valid.endpoint;
+) -> Result<status::TopicState, BrokerError> {
+    let endpoint = &valid.endpoint;
     let brokers = &context.brokers;
-    let actual = brokers.topic(at, valid.name.clone()).await?;
-    let shown = topic
+    let actual = brokers.topic(endpoint, valid.name.clone()).await?;
+    let published_plan = topic
         .status
         .as_ref()
         .and_then(|status| status.plan.as_ref());
-    let mut due = valid.clone();
+    let mut applicable = valid.clone();
     let mut partitions = Vec::new();
     if let Some(actual) = &actual {
-        partitions = brokers.partitions(at, valid.name.clone()).await?;
-        due = replicas::due(valid, actual, &partitions, shown);
+        partitions = brokers.partitions(endpoint, valid.name.clone()).await?;
+        applicable = replicas::applicable_now(valid, actual, &partitions, published_plan);
     }
-    let had = topic
+    let previous_id = topic
         .status
         .as_ref()
         .and_then(|status| status.topic_id.clone());
     let before = actual.as_ref().and_then(|topic| topic.effective_config);
-    let step = plan::plan(&due, actual);
-    let changes = !matches!(step, Step::Nothing(_));
+    let step = plan::plan(&applicable, actual);
+    let has_changes = !matches!(step, Step::Nothing(_));
     let actual = match step {
         Step::Nothing(actual) => actual,
         Step::Create(wanted) => {
-            let created = brokers.create_topic(at, wanted).await?;
+            let created = brokers.create_topic(endpoint, wanted).await?;
             let note = format!(
                 "created topic {} with {}",
                 created.name,
                 status::partitions(created.partitions as usize)
             );
-            match had {
+            match previous_id {
                 None => events::normal(context, topic, "TopicCreated", note).await,
                 Some(old) => {
                     let note =
@@ -223,46 +223,46 @@ async fn converge(
             created
         }
         Step::Update {
-            wanted,
+            desired: wanted,
             paths,
             summary,
         } => {
             if effect::is_possible(&paths) {
-                let after = brokers.try_update_topic(at, wanted.clone(), paths.clone());
+                let after = brokers.dry_run_update_topic(endpoint, wanted.clone(), paths.clone());
                 let after = after.await?.effective_config.unwrap_or_default();
                 let before = before.unwrap_or_default();
-                if let Some(told) = effect::told(&before, &after, valid.has_tier) {
-                    told.publish(context, topic).await;
+                if let Some(notice) = effect::notice(&before, &after, valid.has_tier) {
+                    notice.publish(context, topic).await;
                 }
             }
-            let updated = brokers.update_topic(at, wanted, paths).await?;
-            let was_so = topic.status.as_ref().is_some_and(|status| {
+            let updated = brokers.update_topic(endpoint, wanted, paths).await?;
+            let was_ready = topic.status.as_ref().is_some_and(|status| {
                 headwater_crds::is_ready(&status.conditions, topic.metadata.generation)
             });
-            let reason = match had {
+            let reason = match previous_id {
                 None => "TopicAdopted",
                 // The spec has not changed since it was last applied, so the topic was modified
                 // outside Kubernetes.
-                Some(_) if was_so => "DriftRepaired",
+                Some(_) if was_ready => "DriftRepaired",
                 Some(_) => "TopicChanged",
             };
             events::normal(context, topic, reason, summary).await;
             updated
         }
     };
-    if changes {
-        partitions = brokers.partitions(at, valid.name.clone()).await?;
+    if has_changes {
+        partitions = brokers.partitions(endpoint, valid.name.clone()).await?;
     }
-    Ok(status::Facts {
-        plan: replicas::plan(valid, &actual, &partitions, shown),
-        is_deferred: due != *valid,
+    Ok(status::TopicState {
+        plan: replicas::plan(valid, &actual, &partitions, published_plan),
+        is_deferred: applicable != *valid,
         topic: actual,
         partitions,
     })
 }
 
 /// Converts a broker error to the resource's conditions.
-fn failed(error: &BrokerError) -> Readiness {
+fn error_readiness(error: &BrokerError) -> Readiness {
     match error {
         // Validation has confirmed that the Cluster resource has enough brokers.
         _ if error.is(BrokerReason::NotEnoughBrokers) => Readiness::Reconciling {
@@ -273,7 +273,7 @@ fn failed(error: &BrokerError) -> Readiness {
             reason: Reason::ClusterNotReady,
             message: error.to_string(),
         },
-        BrokerError::Refused { reason, message } => Readiness::Stalled {
+        BrokerError::Rejected { reason, message } => Readiness::Stalled {
             reason: match reason.as_str() {
                 "PARTITIONS_SHRINK" => Reason::PartitionsCannotShrink,
                 _ => Reason::Refused,

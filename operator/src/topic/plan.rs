@@ -14,7 +14,7 @@ pub(super) enum Step {
     /// Update the topic, unless it has changed since it was read.
     Update {
         /// The desired topic, with the revision that was read.
-        wanted: v1::Topic,
+        desired: v1::Topic,
         /// The update mask.
         paths: Vec<String>,
         /// Human-readable summary of the changes.
@@ -36,7 +36,7 @@ pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
             ..v1::Topic::default()
         });
     };
-    let (is, shall) = (actual.config.unwrap_or_default(), &valid.config);
+    let (current, desired) = (actual.config.unwrap_or_default(), &valid.config);
     let mut changes = Vec::new();
     let mut change = |path: &str, field: &str, from: String, to: String| {
         if from != to {
@@ -60,14 +60,14 @@ pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
             let given = config.get(setting);
             given.map_or("default".to_owned(), |number| setting.form.format(number))
         };
-        change(setting.path, setting.field, text(&is), text(shall));
+        change(setting.path, setting.field, text(&current), text(desired));
     }
     if changes.is_empty() {
         return Step::Nothing(actual);
     }
     let (paths, summary): (Vec<String>, Vec<String>) = changes.into_iter().unzip();
     Step::Update {
-        wanted: v1::Topic {
+        desired: v1::Topic {
             name: valid.name.clone(),
             partitions: valid.partitions,
             config: Some(valid.config),

@@ -7,15 +7,15 @@ use headwater_proto::v1;
 use super::validate::ValidTopic;
 
 /// Copy rate assumed for a plan's time estimate.
-const COPIED_BYTES_PER_MINUTE: u64 = 60 * (50 << 20);
+const COPY_BYTES_PER_MINUTE: u64 = 60 * (50 << 20);
 
 /// Returns the part of the spec that is safe to request now, given the plan published in the
 /// status.
-pub(super) fn due(
+pub(super) fn applicable_now(
     valid: &ValidTopic,
     actual: &v1::Topic,
     partitions: &[v1::Partition],
-    shown: Option<&ReplicationPlan>,
+    published: Option<&ReplicationPlan>,
 ) -> ValidTopic {
     let in_sync = partitions.iter().map(|partition| match partition.leader {
         ..0 => 0,
@@ -32,20 +32,22 @@ pub(super) fn due(
             .replication_factor
             .unwrap_or(actual.replication_factor),
     );
-    let mut due = valid.clone();
+    let mut applicable = valid.clone();
     // No data moves before its plan is published, and no replica is removed while a partition is
     // below its minimum ISR size.
-    let is_shown = shown.is_some_and(|plan| plan.requested && (plan.from, plan.to) == (from, to));
-    if from != to && !is_shown || to < from && in_sync < minimum {
-        due.replication_factor = None;
+    let is_published =
+        published.is_some_and(|plan| plan.requested && (plan.from, plan.to) == (from, to));
+    if from != to && !is_published || to < from && in_sync < minimum {
+        applicable.replication_factor = None;
     }
     // A higher minimum would reject writes until the new replicas have caught up. A minimum above
     // the replication factor is passed on for the cluster to reject.
-    let asked = valid.config.min_in_sync_replicas();
-    if asked > minimum.max(in_sync) && asked <= to {
-        due.config.min_in_sync_replicas = actual.config.unwrap_or_default().min_in_sync_replicas;
+    let requested = valid.config.min_in_sync_replicas();
+    if requested > minimum.max(in_sync) && requested <= to {
+        applicable.config.min_in_sync_replicas =
+            actual.config.unwrap_or_default().min_in_sync_replicas;
     }
-    due
+    applicable
 }
 
 /// Returns the plan for the status. A published plan keeps its estimates, so that traffic causes no
@@ -54,21 +56,23 @@ pub(super) fn plan(
     valid: &ValidTopic,
     actual: &v1::Topic,
     partitions: &[v1::Partition],
-    shown: Option<&ReplicationPlan>,
+    published: Option<&ReplicationPlan>,
 ) -> Option<ReplicationPlan> {
     let from = actual.replication_factor;
     let to = valid
         .replication_factor
         .unwrap_or(valid.replication_factor_default.max(from));
     let requested = valid.replication_factor.is_some();
-    let shown = shown.filter(|plan| (plan.to, plan.requested) == (to, requested));
+    let published = published.filter(|plan| (plan.to, plan.requested) == (to, requested));
     if from == to {
         let is_done = |partition: &v1::Partition| {
             [partition.replicas.len(), partition.in_sync_replicas.len()] == [to as usize; 2]
         };
-        return shown.filter(|_| !partitions.iter().all(is_done)).cloned();
+        return published
+            .filter(|_| !partitions.iter().all(is_done))
+            .cloned();
     }
-    if let Some(plan) = shown.filter(|plan| plan.from == from) {
+    if let Some(plan) = published.filter(|plan| plan.from == from) {
         return Some(plan.clone());
     }
     let size: i64 = partitions
@@ -81,7 +85,7 @@ pub(super) fn plan(
         to,
         requested,
         bytes,
-        minutes: (bytes as u64).div_ceil(COPIED_BYTES_PER_MINUTE) as i64,
+        minutes: (bytes as u64).div_ceil(COPY_BYTES_PER_MINUTE) as i64,
         risk: risk(from, to),
     })
 }

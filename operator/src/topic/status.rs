@@ -14,7 +14,7 @@ const PROBLEMS_MAX: usize = 16;
 const LEADERS_MAX: usize = 64;
 
 /// The state of a topic as the cluster reports it.
-pub(super) struct Facts {
+pub(super) struct TopicState {
     pub(super) topic: v1::Topic,
     pub(super) partitions: Vec<v1::Partition>,
     pub(super) plan: Option<ReplicationPlan>,
@@ -45,15 +45,15 @@ pub(super) fn partitions(count: usize) -> String {
 }
 
 /// Determines the conditions of a topic whose spec has been applied.
-pub(super) fn verdict(facts: &Facts) -> Readiness {
-    let bad = facts.partitions.iter().filter_map(problem).count();
-    let all = facts.partitions.len();
+pub(super) fn readiness(state: &TopicState) -> Readiness {
+    let unhealthy = state.partitions.iter().filter_map(problem).count();
+    let all = state.partitions.len();
     if let Some(ReplicationPlan {
         from,
         to,
         requested: true,
         ..
-    }) = facts.plan
+    }) = state.plan
     {
         return Readiness::Reconciling {
             reason: Reason::Replicating,
@@ -63,7 +63,7 @@ pub(super) fn verdict(facts: &Facts) -> Readiness {
             ),
         };
     }
-    if bad == 0 && facts.is_deferred {
+    if unhealthy == 0 && state.is_deferred {
         return Readiness::Reconciling {
             reason: Reason::Replicating,
             message: "spec.minInSyncReplicas will be applied once each partition has that many \
@@ -71,8 +71,8 @@ pub(super) fn verdict(facts: &Facts) -> Readiness {
                 .to_owned(),
         };
     }
-    if bad == 0 {
-        let advice = facts.plan.as_ref().map(|plan| {
+    if unhealthy == 0 {
+        let advice = state.plan.as_ref().map(|plan| {
             format!(
                 "; set spec.replicationFactor to {} to use the other brokers, see status.plan",
                 plan.to
@@ -89,7 +89,7 @@ pub(super) fn verdict(facts: &Facts) -> Readiness {
     Readiness::Reconciling {
         reason: Reason::PartitionsNotInSync,
         message: format!(
-            "{bad} of {} not in sync, see status.problemPartitions",
+            "{unhealthy} of {} not in sync, see status.problemPartitions",
             partitions(all)
         ),
     }
@@ -100,18 +100,18 @@ pub(super) fn verdict(facts: &Facts) -> Readiness {
 pub(super) fn status(
     old: &TopicStatus,
     topic: &Topic,
-    verdict: &Readiness,
-    facts: Option<&Facts>,
+    readiness: &Readiness,
+    state: Option<&TopicState>,
     now: &Time,
 ) -> TopicStatus {
     let mut conditions = old.conditions.clone();
-    set_conditions(&mut conditions, verdict, topic.metadata.generation, now);
-    let Some(Facts {
-        topic: is,
+    set_conditions(&mut conditions, readiness, topic.metadata.generation, now);
+    let Some(TopicState {
+        topic: actual,
         partitions,
         plan,
         ..
-    }) = facts
+    }) = state
     else {
         return TopicStatus {
             observed_generation: topic.metadata.generation,
@@ -126,9 +126,9 @@ pub(super) fn status(
     TopicStatus {
         observed_generation: topic.metadata.generation,
         conditions,
-        topic_name: Some(is.name.clone()),
-        topic_id: Some(is.topic_id.clone()),
-        partitions: Some(is.partitions),
+        topic_name: Some(actual.name.clone()),
+        topic_id: Some(actual.topic_id.clone()),
+        partitions: Some(actual.partitions),
         in_sync_partitions: Some(in_sync as i32),
         problem_partitions: problems,
         leaders: if partitions.len() <= LEADERS_MAX {
@@ -136,7 +136,7 @@ pub(super) fn status(
         } else {
             Vec::new()
         },
-        effective: Some(effective(is)),
+        effective: Some(effective(actual)),
         plan: plan.clone(),
     }
 }
@@ -150,8 +150,8 @@ fn effective(topic: &v1::Topic) -> EffectiveTopic {
         min_in_sync_replicas: config.min_in_sync_replicas(),
         retention_time: time(config.retention_ms()),
         retention_size: bytes(config.retention_bytes()),
-        durability: word(config.durability().as_str_name(), "DURABILITY_"),
-        compression: word(config.compression().as_str_name(), "COMPRESSION_"),
+        durability: spec_value(config.durability().as_str_name(), "DURABILITY_"),
+        compression: spec_value(config.compression().as_str_name(), "COMPRESSION_"),
         max_message_bytes: bytes(config.message_bytes_max().into()),
         // Unset for brokers that predate tiered storage.
         tiering: config.tiering,
@@ -166,13 +166,13 @@ pub(super) fn size(bytes: u64) -> String {
 }
 
 /// Converts a protobuf enum name such as `DURABILITY_FSYNC` to its spelling in the spec.
-fn word(name: &str, prefix: &str) -> String {
+fn spec_value(name: &str, prefix: &str) -> String {
     name.trim_start_matches(prefix).to_ascii_lowercase()
 }
 
 /// Returns whether the status can only have been written by the operator that manages the Topic's
 /// Cluster. Other operators leave such a Topic alone.
-pub(super) fn is_of_another_operator(status: &TopicStatus) -> bool {
+pub(super) fn is_written_by_another_operator(status: &TopicStatus) -> bool {
     ready_reason(&status.conditions)
         .is_some_and(|reason| reason != Reason::ClusterNotOperated.as_str())
 }

@@ -1,7 +1,7 @@
 //! Tests of the requests and conditions derived from Topics.
 
 mod effects;
-mod refusals;
+mod rejections;
 mod replicas;
 mod stale;
 
@@ -14,13 +14,13 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use k8s_openapi::jiff::Timestamp;
 use kube::CustomResourceExt as _;
 
-use super::dereference::{self, Found};
+use super::dereference::{self, ObservedState};
 use super::plan::{Step, plan};
-use super::status::{self, Facts};
-use super::validate::{Refusal, ValidTopic, validate};
+use super::status::{self, TopicState};
+use super::validate::{Rejection, ValidTopic, validate};
 use crate::brokers::BrokerEndpoint;
-use crate::context::Declared;
-use crate::directory::Whereabouts;
+use crate::context::ClusterLookup;
+use crate::directory::Endpoints;
 
 fn topic(spec: &str) -> Topic {
     let head = "metadata: {name: orders, namespace: shop, uid: a, generation: 3}\nspec:\n  clusterRef: {name: demo}\n";
@@ -32,32 +32,32 @@ fn cluster(spec: &str) -> Arc<Cluster> {
     Arc::new(serde_yaml::from_str(&format!("{head}{spec}")).unwrap())
 }
 
-fn at() -> BrokerEndpoint {
+fn endpoint() -> BrokerEndpoint {
     BrokerEndpoint {
         address: "10.0.0.1:7651".to_owned(),
         secret: "s".to_owned(),
     }
 }
 
-fn found() -> Found {
-    Found {
-        cluster: Declared::Is(cluster("")),
-        brokers: Whereabouts::At(vec![at()]),
-        rival: None,
+fn observed_state() -> ObservedState {
+    ObservedState {
+        cluster: ClusterLookup::Present(cluster("")),
+        brokers: Endpoints::Serving(vec![endpoint()]),
+        conflicting: None,
     }
 }
 
 fn valid(spec: &str) -> ValidTopic {
-    validate(&topic(spec), &found()).unwrap()
+    validate(&topic(spec), &observed_state()).unwrap()
 }
 
-fn refusal(spec: &str, found: &Found) -> Readiness {
-    let Refusal(verdict) = validate(&topic(spec), found).unwrap_err();
-    verdict
+fn rejection(spec: &str, observed: &ObservedState) -> Readiness {
+    let Rejection(readiness) = validate(&topic(spec), observed).unwrap_err();
+    readiness
 }
 
 #[test]
-fn every_setting_arrives_in_the_words_of_the_contract() {
+fn every_setting_is_converted_to_its_protobuf_field() {
     let valid = valid(
         "  partitions: 6
   retention: {time: 1w, size: unbounded}
@@ -99,72 +99,80 @@ fn the_resource_reserves_the_names_that_the_cluster_reserves() {
 }
 
 #[test]
-fn what_cannot_be_asked_for_says_what_to_change() {
-    let check = |spec: &str, found: &Found, reason: Reason, words: &str| {
-        let verdict = refusal(spec, found);
-        assert_eq!(verdict.reason(), reason, "{}", verdict.message());
+fn an_invalid_topic_is_rejected_with_a_remedy() {
+    let check = |spec: &str, observed: &ObservedState, reason: Reason, words: &str| {
+        let readiness = rejection(spec, observed);
+        assert_eq!(readiness.reason(), reason, "{}", readiness.message());
         assert!(
-            verdict.message().contains(words),
+            readiness.message().contains(words),
             "{words}: {}",
-            verdict.message()
+            readiness.message()
         );
     };
-    let with = |cluster| Found { cluster, ..found() };
+    let with = |cluster| ObservedState {
+        cluster,
+        ..observed_state()
+    };
     check(
         "",
-        &with(Declared::Absent),
+        &with(ClusterLookup::Absent),
         Reason::ClusterNotFound,
         "no Cluster demo in namespace shop",
     );
     check(
         "",
-        &with(Declared::NotOperated),
+        &with(ClusterLookup::NotOperated),
         Reason::ClusterNotOperated,
         "clusterNamespaces",
     );
-    let elsewhere = Found {
-        cluster: Declared::Is(cluster("  topicNamespaces: [bank]\n")),
-        ..found()
+    let not_allowed = ObservedState {
+        cluster: ClusterLookup::Present(cluster("  topicNamespaces: [bank]\n")),
+        ..observed_state()
     };
     check(
         "",
-        &elsewhere,
+        &not_allowed,
         Reason::NamespaceNotAllowed,
         "spec.topicNamespaces",
     );
-    let contested = Found {
-        rival: Some("shop/older".to_owned()),
-        ..found()
+    let conflicted = ObservedState {
+        conflicting: Some("shop/older".to_owned()),
+        ..observed_state()
     };
-    check("", &contested, Reason::Conflict, "shop/older");
+    check("", &conflicted, Reason::Conflict, "shop/older");
     check(
         "",
-        &contested,
+        &conflicted,
         Reason::Conflict,
         "set another spec.topicName",
     );
     check(
         "  replicationFactor: 3\n",
-        &found(),
+        &observed_state(),
         Reason::InvalidSpec,
         "has 1 broker",
     );
     check(
         "  minInSyncReplicas: 2\n",
-        &found(),
+        &observed_state(),
         Reason::InvalidSpec,
         "lower it to 1",
     );
     let huge = "  retention: {time: 99999999999999d}\n";
-    check(huge, &found(), Reason::InvalidSpec, "spec.retention.time");
-    let paused = Found {
-        cluster: Declared::Is(cluster("  paused: true\n")),
-        ..found()
+    check(
+        huge,
+        &observed_state(),
+        Reason::InvalidSpec,
+        "spec.retention.time",
+    );
+    let paused = ObservedState {
+        cluster: ClusterLookup::Present(cluster("  paused: true\n")),
+        ..observed_state()
     };
     check("", &paused, Reason::Paused, "spec.paused");
-    let starting = Found {
-        brokers: Whereabouts::Nowhere,
-        ..found()
+    let starting = ObservedState {
+        brokers: Endpoints::NotServing,
+        ..observed_state()
     };
     check("", &starting, Reason::ClusterNotReady, "is not serving yet");
 }
@@ -182,24 +190,24 @@ fn actual(config: v1::TopicConfig) -> v1::Topic {
 }
 
 #[test]
-fn a_topic_that_is_as_it_shall_be_is_left_alone() {
+fn an_up_to_date_topic_is_left_alone() {
     let valid = valid("  partitions: 6\n  retention: {time: 7d}\n");
-    let is = actual(valid.config);
-    assert_eq!(plan(&valid, Some(is.clone())), Step::Nothing(is));
+    let current = actual(valid.config);
+    assert_eq!(plan(&valid, Some(current.clone())), Step::Nothing(current));
 }
 
 #[test]
-fn only_what_differs_is_changed_and_only_if_nobody_was_faster() {
+fn only_changed_fields_are_updated_conditionally_on_the_revision() {
     let valid = valid("  partitions: 8\n  retention: {time: 7d}\n");
-    let is = actual(v1::TopicConfig {
+    let current = actual(v1::TopicConfig {
         segment_bytes: Some(1 << 20),
         ..v1::TopicConfig::default()
     });
     let Step::Update {
-        wanted,
+        desired: wanted,
         paths,
         summary,
-    } = plan(&valid, Some(is))
+    } = plan(&valid, Some(current))
     else {
         panic!("expected an update");
     };
@@ -218,8 +226,8 @@ fn only_what_differs_is_changed_and_only_if_nobody_was_faster() {
 
 #[test]
 fn tiering_is_changed_by_name_and_returns_to_the_default() {
-    let summary = |spec: &str, is: v1::TopicConfig| {
-        let step = plan(&valid(spec), Some(actual(is)));
+    let summary = |spec: &str, current: v1::TopicConfig| {
+        let step = plan(&valid(spec), Some(actual(current)));
         let Step::Update { paths, summary, .. } = step else {
             panic!("expected an update");
         };
@@ -227,13 +235,13 @@ fn tiering_is_changed_by_name_and_returns_to_the_default() {
         summary
     };
     let default = v1::TopicConfig::default();
-    let own = "  partitions: 6\n  tiering: false\n  localRetention: {time: 1h}\n";
+    let explicit = "  partitions: 6\n  tiering: false\n  localRetention: {time: 1h}\n";
     assert_eq!(
-        summary(own, default),
+        summary(explicit, default),
         "tiering from default to false, localRetention.time from default to 1h"
     );
-    let is = valid(own).config;
-    assert!(summary("  partitions: 6\n", is).starts_with("tiering from false to default"));
+    let current = valid(explicit).config;
+    assert!(summary("  partitions: 6\n", current).starts_with("tiering from false to default"));
 }
 
 #[test]
@@ -249,7 +257,7 @@ fn a_topic_that_is_missing_is_created_with_all_its_settings() {
     assert_eq!(wanted.config, Some(valid.config));
 }
 
-fn facts(leaders: &[i32]) -> Facts {
+fn topic_state(leaders: &[i32]) -> TopicState {
     let partition = |(index, leader): (usize, &i32)| v1::Partition {
         partition: index as i32,
         leader: *leader,
@@ -270,7 +278,7 @@ fn facts(leaders: &[i32]) -> Facts {
         local_retention_bytes: Some(-1),
         ..v1::TopicConfig::default()
     });
-    Facts {
+    TopicState {
         plan: None,
         is_deferred: false,
         topic,
@@ -278,16 +286,22 @@ fn facts(leaders: &[i32]) -> Facts {
     }
 }
 
-fn told(facts: &Facts, old: &TopicStatus, second: i64) -> TopicStatus {
+fn status_at(state: &TopicState, old: &TopicStatus, second: i64) -> TopicStatus {
     let now = Time(Timestamp::from_second(second).unwrap());
-    status::status(old, &topic(""), &status::verdict(facts), Some(facts), &now)
+    status::status(
+        old,
+        &topic(""),
+        &status::readiness(state),
+        Some(state),
+        &now,
+    )
 }
 
 #[test]
-fn a_status_says_what_is_in_force_and_does_not_move_with_time() {
-    let first = told(&facts(&[1, 1, 1]), &TopicStatus::default(), 1);
+fn the_status_reports_effective_settings_and_is_stable_over_time() {
+    let first = status_at(&topic_state(&[1, 1, 1]), &TopicStatus::default(), 1);
     assert_eq!(
-        told(&facts(&[1, 1, 1]), &first, 2),
+        status_at(&topic_state(&[1, 1, 1]), &first, 2),
         first,
         "nothing new, nothing to write"
     );
@@ -317,15 +331,19 @@ fn a_status_says_what_is_in_force_and_does_not_move_with_time() {
 }
 
 #[test]
-fn one_partition_is_not_called_partitions() {
-    let message = |leaders: &[i32]| status::verdict(&facts(leaders)).message().to_owned();
+fn the_partition_count_is_pluralised_correctly() {
+    let message = |leaders: &[i32]| {
+        status::readiness(&topic_state(leaders))
+            .message()
+            .to_owned()
+    };
     assert_eq!(message(&[1]), "1 partition, all in sync");
     assert_eq!(message(&[1, 1]), "2 partitions, all in sync");
 }
 
 #[test]
-fn partitions_without_a_leader_are_named_up_to_a_bound() {
-    let status = told(&facts(&[-1; 40]), &TopicStatus::default(), 1);
+fn leaderless_partitions_are_listed_up_to_a_limit() {
+    let status = status_at(&topic_state(&[-1; 40]), &TopicStatus::default(), 1);
     assert_eq!(status.in_sync_partitions, Some(0));
     assert_eq!(status.problem_partitions.len(), 16);
     assert_eq!(status.problem_partitions[0].problem, "has no leader");
@@ -333,13 +351,13 @@ fn partitions_without_a_leader_are_named_up_to_a_bound() {
         headwater_crds::ready_reason(&status.conditions),
         Some("PartitionsNotInSync")
     );
-    let many = told(&facts(&[1; 65]), &TopicStatus::default(), 1);
+    let many = status_at(&topic_state(&[1; 65]), &TopicStatus::default(), 1);
     assert!(many.leaders.is_empty(), "leaders only up to 64 partitions");
 }
 
 #[test]
-fn of_two_resources_for_one_topic_the_one_that_has_it_counts_or_the_older() {
-    let born = |name: &str, uid: &str, second: i64| -> Topic {
+fn of_two_conflicting_resources_the_bound_or_older_one_wins() {
+    let created_at = |name: &str, uid: &str, second: i64| -> Topic {
         let mut topic = topic("  topicName: orders\n");
         topic.metadata.name = Some(name.to_owned());
         topic.metadata.uid = Some(uid.to_owned());
@@ -347,84 +365,99 @@ fn of_two_resources_for_one_topic_the_one_that_has_it_counts_or_the_older() {
         topic
     };
     let (old, young, twin) = (
-        born("old", "b", 1),
-        born("young", "a", 2),
-        born("twin", "c", 1),
+        created_at("old", "b", 1),
+        created_at("young", "a", 2),
+        created_at("twin", "c", 1),
     );
     let all = [&old, &young, &twin];
-    let rival = |topic| dereference::rival(topic, all.into_iter());
-    assert_eq!(rival(&old), None);
-    assert_eq!(rival(&young).as_deref(), Some("shop/old"));
+    let conflict_of = |topic| dereference::conflicting_topic(topic, all.into_iter());
+    assert_eq!(conflict_of(&old), None);
+    assert_eq!(conflict_of(&young).as_deref(), Some("shop/old"));
     assert_eq!(
-        rival(&twin).as_deref(),
+        conflict_of(&twin).as_deref(),
         Some("shop/old"),
         "of the same second, by UID"
     );
-    let mut elsewhere = young.clone();
-    elsewhere.metadata.namespace = Some("bank".to_owned());
-    assert_eq!(rival(&elsewhere), None, "bank/orders is another topic");
+    let mut other_namespace = young.clone();
+    other_namespace.metadata.namespace = Some("bank".to_owned());
+    assert_eq!(
+        conflict_of(&other_namespace),
+        None,
+        "bank/orders is another topic"
+    );
     let mut applied = young.clone();
     applied.status = Some(TopicStatus {
         topic_id: Some("t".to_owned()),
         ..TopicStatus::default()
     });
-    assert_eq!(rival(&applied), None, "it has the topic");
+    assert_eq!(conflict_of(&applied), None, "it has the topic");
     assert_eq!(
-        dereference::rival(&old, [&old, &applied].into_iter()).as_deref(),
+        dereference::conflicting_topic(&old, [&old, &applied].into_iter()).as_deref(),
         Some("shop/young")
     );
     let mut leaving = old.clone();
     leaving.metadata.deletion_timestamp = leaving.metadata.creation_timestamp.clone();
-    assert_eq!(dereference::rival(&young, [&leaving].into_iter()), None);
+    assert_eq!(
+        dereference::conflicting_topic(&young, [&leaving].into_iter()),
+        None
+    );
 }
 
 #[test]
-fn a_topic_is_deleted_only_from_a_cluster_that_stays_and_by_the_resource_that_counts() {
-    assert!(found().may_delete());
-    let may = |change: fn(&mut Found)| {
-        let mut found = found();
-        change(&mut found);
-        found.may_delete()
+fn only_the_owning_resource_deletes_a_topic_and_only_from_a_live_cluster() {
+    assert!(observed_state().may_delete());
+    let may_delete_after = |change: fn(&mut ObservedState)| {
+        let mut observed = observed_state();
+        change(&mut observed);
+        observed.may_delete()
     };
-    assert!(!may(|found| found.rival = Some("shop/older".to_owned())));
-    assert!(!may(|found| found.cluster = Declared::Absent));
-    assert!(!may(|found| found.cluster = Declared::NotOperated));
-    assert!(!may(|found| {
-        let mut going = Cluster::clone(&cluster(""));
-        going.metadata.deletion_timestamp = Some(Time(Timestamp::UNIX_EPOCH));
-        found.cluster = Declared::Is(Arc::new(going));
+    assert!(!may_delete_after(
+        |observed| observed.conflicting = Some("shop/older".to_owned())
+    ));
+    assert!(!may_delete_after(
+        |observed| observed.cluster = ClusterLookup::Absent
+    ));
+    assert!(!may_delete_after(
+        |observed| observed.cluster = ClusterLookup::NotOperated
+    ));
+    assert!(!may_delete_after(|observed| {
+        let mut terminating = Cluster::clone(&cluster(""));
+        terminating.metadata.deletion_timestamp = Some(Time(Timestamp::UNIX_EPOCH));
+        observed.cluster = ClusterLookup::Present(Arc::new(terminating));
     }));
 }
 
 #[test]
-fn nothing_is_said_before_the_clusters_were_listed_and_looked_at() {
-    assert!(!found().is_early());
-    let with = |cluster, brokers| Found {
+fn the_state_is_unknown_until_clusters_are_listed_and_observed() {
+    assert!(!observed_state().is_unknown());
+    let with = |cluster, brokers| ObservedState {
         cluster,
         brokers,
-        rival: None,
+        conflicting: None,
     };
-    let is = || Declared::Is(cluster(""));
-    assert!(with(Declared::NotListed, Whereabouts::NotLooked).is_early());
-    assert!(with(is(), Whereabouts::NotLooked).is_early());
-    assert!(!with(is(), Whereabouts::Nowhere).is_early());
-    assert!(!with(Declared::Absent, Whereabouts::NotLooked).is_early());
+    let present = || ClusterLookup::Present(cluster(""));
+    assert!(with(ClusterLookup::NotListed, Endpoints::Unknown).is_unknown());
+    assert!(with(present(), Endpoints::Unknown).is_unknown());
+    assert!(!with(present(), Endpoints::NotServing).is_unknown());
+    assert!(!with(ClusterLookup::Absent, Endpoints::Unknown).is_unknown());
 }
 
 #[test]
-fn what_another_operator_has_said_is_left_alone() {
-    let said = |reason| {
+fn a_status_written_by_another_operator_is_left_alone() {
+    let is_foreign = |reason| {
         let mut status = TopicStatus::default();
         let message = String::new();
-        let verdict = Readiness::Stalled { reason, message };
+        let readiness = Readiness::Stalled { reason, message };
         let now = Time(Timestamp::UNIX_EPOCH);
-        headwater_crds::set_conditions(&mut status.conditions, &verdict, None, &now);
-        status::is_of_another_operator(&status)
+        headwater_crds::set_conditions(&mut status.conditions, &readiness, None, &now);
+        status::is_written_by_another_operator(&status)
     };
-    assert!(said(Reason::Refused) && said(Reason::ClusterNotFound));
+    assert!(is_foreign(Reason::Refused) && is_foreign(Reason::ClusterNotFound));
     assert!(
-        !said(Reason::ClusterNotOperated),
+        !is_foreign(Reason::ClusterNotOperated),
         "this operator may have written that reason"
     );
-    assert!(!status::is_of_another_operator(&TopicStatus::default()));
+    assert!(!status::is_written_by_another_operator(
+        &TopicStatus::default()
+    ));
 }

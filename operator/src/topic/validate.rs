@@ -5,9 +5,9 @@ use headwater_core::names::TopicName;
 use headwater_crds::{Readiness, Reason, Topic, specified_settings};
 use headwater_proto::v1;
 
-use super::dereference::Found;
+use super::dereference::ObservedState;
 use crate::brokers::BrokerEndpoint;
-use crate::context::Declared;
+use crate::context::ClusterLookup;
 
 /// A validated topic, ready to be requested.
 #[derive(Clone, Debug, PartialEq)]
@@ -30,59 +30,62 @@ pub(super) struct ValidTopic {
 
 /// The reason that a Topic cannot be applied.
 #[derive(Debug, PartialEq)]
-pub(super) struct Refusal(pub(super) Readiness);
+pub(super) struct Rejection(pub(super) Readiness);
 
-fn stalled(reason: Reason, message: String) -> Refusal {
-    Refusal(Readiness::Stalled { reason, message })
+fn stalled(reason: Reason, message: String) -> Rejection {
+    Rejection(Readiness::Stalled { reason, message })
 }
 
-fn waits(reason: Reason, message: String) -> Refusal {
-    Refusal(Readiness::Reconciling { reason, message })
+fn reconciling(reason: Reason, message: String) -> Rejection {
+    Rejection(Readiness::Reconciling { reason, message })
 }
 
 /// Validates a Topic against the objects that it refers to.
-pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refusal> {
+pub(super) fn validate(topic: &Topic, observed: &ObservedState) -> Result<ValidTopic, Rejection> {
     let spec = &topic.spec;
     let (cluster_namespace, cluster_name) = topic.cluster();
-    let own = topic.metadata.namespace.as_deref().unwrap_or_default();
-    let another = match topic.is_bound() {
+    let topic_namespace = topic.metadata.namespace.as_deref().unwrap_or_default();
+    let remedy = match topic.is_bound() {
         true => "declare a new Topic with another",
         false => "set another",
     };
-    let cluster = match &found.cluster {
-        Declared::Is(cluster) => cluster,
-        Declared::Absent | Declared::NotListed => {
+    let cluster = match &observed.cluster {
+        ClusterLookup::Present(cluster) => cluster,
+        ClusterLookup::Absent | ClusterLookup::NotListed => {
             let message = format!(
                 "there is no Cluster {cluster_name} in namespace {cluster_namespace}; create it, or \
-                 {another} spec.clusterRef"
+                 {remedy} spec.clusterRef"
             );
-            return Err(waits(Reason::ClusterNotFound, message));
+            return Err(reconciling(Reason::ClusterNotFound, message));
         }
-        Declared::NotOperated => {
+        ClusterLookup::NotOperated => {
             let message = format!(
                 "no operator manages Clusters in namespace {cluster_namespace}; add it to \
-                 clusterNamespaces in the chart's values, or {another} spec.clusterRef.namespace"
+                 clusterNamespaces in the chart's values, or {remedy} spec.clusterRef.namespace"
             );
             return Err(stalled(Reason::ClusterNotOperated, message));
         }
     };
-    if !cluster.spec.allows_topics_from(own, cluster_namespace) {
+    if !cluster
+        .spec
+        .allows_topics_from(topic_namespace, cluster_namespace)
+    {
         let message = format!(
-            "Cluster {cluster_name} does not accept Topics from namespace {own}; add it to \
+            "Cluster {cluster_name} does not accept Topics from namespace {topic_namespace}; add it to \
              spec.topicNamespaces of the Cluster"
         );
         return Err(stalled(Reason::NamespaceNotAllowed, message));
     }
-    if let Some(rival) = &found.rival {
+    if let Some(conflicting) = &observed.conflicting {
         let message = format!(
-            "Topic {rival} already declares {}; delete one of the two, or {another} \
+            "Topic {conflicting} already declares {}; delete one of the two, or {remedy} \
              spec.topicName",
             topic.full_name()
         );
         return Err(stalled(Reason::Conflict, message));
     }
     let invalid = |message: String| stalled(Reason::InvalidSpec, message);
-    let name = TopicName::parse(&topic.full_name(), own)
+    let name = TopicName::parse(&topic.full_name(), topic_namespace)
         .map_err(|error| invalid(format!("spec.topicName: {error}; set another topicName")))?;
     // A scale-in may be rejected or cancelled, so count the running brokers too.
     let running = cluster.status.as_ref().map_or(0, |status| status.replicas);
@@ -94,9 +97,12 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
              unset it, lower it to {brokers}, or raise spec.replicas of the Cluster"
         )));
     }
-    if let Some(least) = spec.min_in_sync_replicas.filter(|least| *least > brokers) {
+    if let Some(minimum) = spec
+        .min_in_sync_replicas
+        .filter(|minimum| *minimum > brokers)
+    {
         return Err(invalid(format!(
-            "spec.minInSyncReplicas is {least}, but Cluster {cluster_name} has {brokers} broker{s}, so \
+            "spec.minInSyncReplicas is {minimum}, but Cluster {cluster_name} has {brokers} broker{s}, so \
              that no batch could be stored; unset it or lower it to {brokers}"
         )));
     }
@@ -105,12 +111,12 @@ pub(super) fn validate(topic: &Topic, found: &Found) -> Result<ValidTopic, Refus
         let message = format!("Cluster {cluster_name} is paused: unset its spec.paused to resume");
         return Err(stalled(Reason::Paused, message));
     }
-    let Some(endpoint) = found.brokers.endpoint() else {
+    let Some(endpoint) = observed.brokers.endpoint() else {
         let message = format!(
             "Cluster {cluster_name} is not serving yet; `kubectl get clusters.headwater.dev \
              {cluster_name} -n {cluster_namespace} -o wide` shows why"
         );
-        return Err(waits(Reason::ClusterNotReady, message));
+        return Err(reconciling(Reason::ClusterNotReady, message));
     };
     Ok(ValidTopic {
         endpoint: endpoint.clone(),

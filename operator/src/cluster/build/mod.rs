@@ -121,7 +121,7 @@ fn unless_empty<K, V>(map: BTreeMap<K, V>) -> Option<BTreeMap<K, V>> {
 
 /// Builds the children in apply order, except for the StatefulSet and the disruption budget, which
 /// depend on observed state.
-pub(super) fn around_the_pod(
+pub(super) fn supporting_resources(
     cluster: &Cluster,
     valid: &ValidCluster,
 ) -> serde_json::Result<Vec<Value>> {
@@ -213,7 +213,7 @@ pub(super) fn image_of(set: &StatefulSet) -> Option<String> {
 }
 
 /// Returns whether an object has all the labels of the cluster's children.
-pub(super) fn is_of_cluster(object: &impl kube::ResourceExt, cluster: &str) -> bool {
+pub(super) fn belongs_to_cluster(object: &impl kube::ResourceExt, cluster: &str) -> bool {
     let has = |(key, value): (&String, &String)| object.labels().get(key) == Some(value);
     labels(cluster).iter().all(has)
 }

@@ -33,15 +33,15 @@ fn port(name: &str, number: i32) -> ServicePort {
 
 /// Builds the Service that clients connect to.
 pub(super) fn client_service(cluster: &Cluster, valid: &ValidCluster) -> Service {
-    let asked = cluster.spec.service.clone().unwrap_or_default();
-    let kind = match asked.service_type.unwrap_or_default() {
+    let requested = cluster.spec.service.clone().unwrap_or_default();
+    let kind = match requested.service_type.unwrap_or_default() {
         ServiceType::ClusterIP => "ClusterIP",
         ServiceType::NodePort => "NodePort",
         ServiceType::LoadBalancer => "LoadBalancer",
     };
     Service {
         metadata: ObjectMeta {
-            annotations: super::unless_empty(asked.annotations),
+            annotations: super::unless_empty(requested.annotations),
             ..super::metadata(cluster, &valid.name)
         },
         spec: Some(ServiceSpec {
@@ -85,7 +85,7 @@ pub(super) fn headless_name(cluster: &str) -> String {
 /// Builds the NetworkPolicy. The client ports are open to `clientsFrom`, the metrics port to all
 /// sources, and the internal port to the operator and the cluster's own brokers.
 pub(super) fn policy(cluster: &Cluster, valid: &ValidCluster) -> NetworkPolicy {
-    let to = |number: i32| NetworkPolicyPort {
+    let tcp_port = |number: i32| NetworkPolicyPort {
         port: Some(IntOrString::Int(number)),
         protocol: Some("TCP".to_owned()),
         end_port: None,
@@ -125,15 +125,15 @@ pub(super) fn policy(cluster: &Cluster, valid: &ValidCluster) -> NetworkPolicy {
             ingress: Some(vec![
                 NetworkPolicyIngressRule {
                     from: (!clients.is_empty()).then_some(clients),
-                    ports: Some(vec![to(CLIENT_PORT), to(KAFKA_PORT)]),
+                    ports: Some(vec![tcp_port(CLIENT_PORT), tcp_port(KAFKA_PORT)]),
                 },
                 NetworkPolicyIngressRule {
                     from: None,
-                    ports: Some(vec![to(HTTP_PORT)]),
+                    ports: Some(vec![tcp_port(HTTP_PORT)]),
                 },
                 NetworkPolicyIngressRule {
                     from: Some(vec![operator, brokers]),
-                    ports: Some(vec![to(INTERNAL_PORT)]),
+                    ports: Some(vec![tcp_port(INTERNAL_PORT)]),
                 },
             ]),
             egress: None,

@@ -29,20 +29,20 @@ const USER: i64 = 65532;
 pub(super) const CONFIGURATION_ANNOTATION: &str = "headwater.dev/configuration";
 
 pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSpec {
-    let asked = cluster.spec.pod.clone().unwrap_or_default();
-    let mut labels = asked.labels.clone();
+    let requested = cluster.spec.pod.clone().unwrap_or_default();
+    let mut labels = requested.labels.clone();
     labels.extend(super::labels(&valid.name));
-    let mut annotations = asked.annotations.clone();
+    let mut annotations = requested.annotations.clone();
     annotations.insert(
         CONFIGURATION_ANNOTATION.to_owned(),
         digest(&valid.configuration),
     );
     let image = cluster.spec.image.clone().unwrap_or_default();
-    let node_selector = super::unless_empty(asked.node_selector);
-    let constraints = asked.topology_spread_constraints;
+    let node_selector = super::unless_empty(requested.node_selector);
+    let constraints = requested.topology_spread_constraints;
     let affinity = match constraints.is_none() && !valid.omits_anti_affinity {
-        true => Some(spread::with_anti_affinity(asked.affinity, &valid.name)),
-        false => asked.affinity,
+        true => Some(spread::with_anti_affinity(requested.affinity, &valid.name)),
+        false => requested.affinity,
     };
     let constraints = constraints.unwrap_or_else(|| spread::constraints(&valid.name));
     PodTemplateSpec {
@@ -63,10 +63,10 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
             image_pull_secrets: pull_secrets(&image),
             volumes: Some(volumes(valid)),
             node_selector,
-            tolerations: (!asked.tolerations.is_empty()).then_some(asked.tolerations),
+            tolerations: (!requested.tolerations.is_empty()).then_some(requested.tolerations),
             affinity,
             topology_spread_constraints: Some(constraints),
-            priority_class_name: asked.priority_class_name,
+            priority_class_name: requested.priority_class_name,
             ..PodSpec::default()
         }),
     }
@@ -98,7 +98,7 @@ fn broker(valid: &ValidCluster, image: &ImageSpec) -> Container {
             format!("{CONFIGURATION_DIR}/{CONFIGURATION_FILE}"),
         ]),
         env: Some(vec![
-            field("HEADWATER_NODE_NAME", "metadata.name"),
+            field_env_var("HEADWATER_NODE_NAME", "metadata.name"),
             EnvVar {
                 name: "HEADWATER_LISTEN_ADVERTISED".to_owned(),
                 value: Some(format!(
@@ -215,7 +215,7 @@ fn pull_secrets(image: &ImageSpec) -> Option<Vec<LocalObjectReference>> {
     (!secrets.is_empty()).then_some(secrets)
 }
 
-fn field(name: &str, path: &str) -> EnvVar {
+fn field_env_var(name: &str, path: &str) -> EnvVar {
     EnvVar {
         name: name.to_owned(),
         value: None,

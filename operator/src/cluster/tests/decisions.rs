@@ -6,7 +6,7 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Value, json};
 
-use crate::cluster::dereference::{Found, InternalSecret};
+use crate::cluster::dereference::{InternalSecret, ObservedState};
 use crate::cluster::slot::Slot;
 use crate::cluster::{claims, identity, restart};
 
@@ -40,11 +40,11 @@ fn plan(secret: &InternalSecret, broker: &GetBrokerResponse) -> identity::Step {
     identity::plan("demo", "data-demo-0", secret, broker)
 }
 
-fn stops(secret: &InternalSecret, broker: &GetBrokerResponse, reason: Reason) {
+fn assert_stalls(secret: &InternalSecret, broker: &GetBrokerResponse, reason: Reason) {
     match plan(secret, broker) {
-        identity::Step::Stop(verdict) => {
-            assert_eq!(verdict.reason(), reason);
-            let message = verdict.message();
+        identity::Step::Stall(readiness) => {
+            assert_eq!(readiness.reason(), reason);
+            let message = readiness.message();
             assert!(message.contains("data-demo-0"), "{message}");
         }
         step => panic!("{step:?} where {reason:?} was expected"),
@@ -54,18 +54,21 @@ fn stops(secret: &InternalSecret, broker: &GetBrokerResponse, reason: Reason) {
 #[test]
 fn a_cluster_is_formed_only_on_an_empty_disk_and_after_its_uuid_is_stored() {
     let empty = broker(None, true);
-    assert_eq!(plan(&secret(None, false), &empty), identity::Step::Choose);
+    assert_eq!(
+        plan(&secret(None, false), &empty),
+        identity::Step::GenerateId
+    );
     let form = identity::Step::Form {
         cluster_id: OURS.to_owned(),
         storage_id: "disk".to_owned(),
     };
     assert_eq!(plan(&secret(Some(OURS), false), &empty), form);
-    stops(
+    assert_stalls(
         &secret(None, false),
         &broker(None, false),
         Reason::StorageLost,
     );
-    stops(
+    assert_stalls(
         &secret(Some(OURS), false),
         &broker(None, false),
         Reason::StorageLost,
@@ -73,43 +76,43 @@ fn a_cluster_is_formed_only_on_an_empty_disk_and_after_its_uuid_is_stored() {
 }
 
 #[test]
-fn a_disk_that_belongs_to_a_cluster_is_that_cluster() {
-    let remember = |id: &str| identity::Step::Remember {
+fn a_disk_that_belongs_to_a_cluster_is_adopted() {
+    let adopt = |id: &str| identity::Step::Adopt {
         cluster_id: id.to_owned(),
     };
-    let found = broker(Some(OURS), false);
+    let formed_broker = broker(Some(OURS), false);
     assert_eq!(
-        plan(&secret(None, false), &found),
-        remember(OURS),
+        plan(&secret(None, false), &formed_broker),
+        adopt(OURS),
         "the Secret was lost"
     );
     assert_eq!(
-        plan(&secret(Some(OURS), false), &found),
-        remember(OURS),
+        plan(&secret(Some(OURS), false), &formed_broker),
+        adopt(OURS),
         "an operator crashed after forming the cluster"
     );
     assert_eq!(
-        plan(&secret(Some(OTHER), false), &found),
-        remember(OURS),
+        plan(&secret(Some(OTHER), false), &formed_broker),
+        adopt(OURS),
         "never formed"
     );
     assert_eq!(
-        plan(&secret(Some(OURS), true), &found),
-        identity::Step::Agreed
+        plan(&secret(Some(OURS), true), &formed_broker),
+        identity::Step::Matches
     );
 }
 
 #[test]
-fn a_lost_or_foreign_disk_is_for_a_person_to_decide() {
+fn a_lost_or_foreign_disk_stalls_the_cluster() {
     let formed = secret(Some(OURS), true);
-    stops(&formed, &broker(None, true), Reason::StorageLost);
-    stops(
+    assert_stalls(&formed, &broker(None, true), Reason::StorageLost);
+    assert_stalls(
         &secret(None, true),
         &broker(None, true),
         Reason::StorageLost,
     );
-    stops(&formed, &broker(None, false), Reason::StorageLost);
-    stops(
+    assert_stalls(&formed, &broker(None, false), Reason::StorageLost);
+    assert_stalls(
         &formed,
         &broker(Some(OTHER), false),
         Reason::ClusterIdMismatch,
@@ -130,7 +133,7 @@ fn pod(metadata: Value) -> Pod {
 }
 
 #[test]
-fn a_pod_of_an_older_template_is_evicted_by_its_uid_and_no_other() {
+fn only_a_pod_with_an_outdated_template_is_evicted_by_its_uid() {
     let old = pod(json!({
         "name": "demo-0", "uid": "u", "labels": {"controller-revision-hash": "demo-1"},
     }));
@@ -141,9 +144,9 @@ fn a_pod_of_an_older_template_is_evicted_by_its_uid_and_no_other() {
         }];
         restart::plan(
             &set,
-            &Found {
+            &ObservedState {
                 slots,
-                ..Found::default()
+                ..ObservedState::default()
             },
         )
     };
@@ -159,7 +162,9 @@ fn a_pod_of_an_older_template_is_evicted_by_its_uid_and_no_other() {
         restart::Step::Nothing
     );
     let unseen = plan(set(3, 2, "demo-1"), Some(&old));
-    assert!(matches!(unseen, restart::Step::Hold(verdict) if verdict.reason() == Reason::Applying));
+    assert!(
+        matches!(unseen, restart::Step::Hold(readiness) if readiness.reason() == Reason::Applying)
+    );
     assert_eq!(plan(set(2, 2, "demo-2"), None), restart::Step::Nothing);
     let leaving = pod(json!({
         "name": "demo-0", "uid": "u", "deletionTimestamp": "2026-01-01T00:00:00Z",
@@ -171,7 +176,7 @@ fn a_pod_of_an_older_template_is_evicted_by_its_uid_and_no_other() {
 }
 
 #[test]
-fn a_template_of_another_size_or_class_needs_another_stateful_set() {
+fn a_different_size_or_class_requires_a_new_stateful_set() {
     let set = |size: &str, class: Option<&str>| -> StatefulSet {
         serde_json::from_value(json!({"spec": {
             "selector": {}, "serviceName": "x", "template": {},
@@ -181,7 +186,7 @@ fn a_template_of_another_size_or_class_needs_another_stateful_set() {
         }}))
         .unwrap()
     };
-    let differs = |size, class| claims::is_another_template(&set("1Gi", Some("a")), size, class);
+    let differs = |size, class| claims::template_differs(&set("1Gi", Some("a")), size, class);
     assert!(!differs("1Gi", Some("a")) && !differs("1024Mi", Some("a")));
     assert!(differs("2Gi", Some("a")) && differs("512Mi", Some("a")));
     assert!(differs("1Gi", None) && differs("1Gi", Some("b")));

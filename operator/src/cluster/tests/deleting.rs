@@ -32,11 +32,11 @@ fn owned_by(uid: &str) -> Value {
         "controller": true}])
 }
 
-/// Reconciles a terminating Cluster once. `now` is the API server's current copy of it.
-async fn look(now: Option<Cluster>, mut objects: Vec<(&str, Value)>) -> Log {
+/// Reconciles a terminating Cluster once. `current` is the API server's current copy of it.
+async fn reconcile_deletion(current: Option<Cluster>, mut objects: Vec<(&str, Value)>) -> Log {
     objects.push((NAMESPACE, json!({"metadata": {"name": "headwater"}})));
-    if let Some(now) = &now {
-        objects.push((CLUSTER, serde_json::to_value(now).unwrap()));
+    if let Some(current) = &current {
+        objects.push((CLUSTER, serde_json::to_value(current).unwrap()));
     }
     let objects = objects
         .into_iter()
@@ -46,7 +46,7 @@ async fn look(now: Option<Cluster>, mut objects: Vec<(&str, Value)>) -> Log {
     log
 }
 
-fn everything(ours: bool, owner: &str) -> Vec<(&'static str, Value)> {
+fn cluster_objects(ours: bool, owner: &str) -> Vec<(&'static str, Value)> {
     vec![
         (SET, object("demo", ours, owned_by(owner))),
         (CLAIM, object("data-demo-0", ours, json!([]))),
@@ -55,17 +55,17 @@ fn everything(ours: bool, owner: &str) -> Vec<(&'static str, Value)> {
 }
 
 #[tokio::test]
-async fn claim_and_secret_go_after_the_pod_and_by_their_uid() {
-    let mut with_pod = everything(true, "u1");
+async fn claim_and_secret_are_deleted_by_uid_after_the_pod() {
+    let mut with_pod = cluster_objects(true, "u1");
     let set = json!([{"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "demo", "uid": "s"}]);
     with_pod.push((POD, object("demo-0", true, set)));
-    let log = look(Some(deleted_cluster()), with_pod).await;
+    let log = reconcile_deletion(Some(deleted_cluster()), with_pod).await;
     assert_eq!(
         log.summary(),
         ["DELETE statefulsets/demo", "PATCH demo/status"]
     );
 
-    let log = look(Some(deleted_cluster()), everything(true, "u1")).await;
+    let log = reconcile_deletion(Some(deleted_cluster()), cluster_objects(true, "u1")).await;
     assert_eq!(
         log.summary(),
         [
@@ -85,8 +85,8 @@ async fn claim_and_secret_go_after_the_pod_and_by_their_uid() {
 }
 
 #[tokio::test]
-async fn objects_of_others_under_the_same_names_stay() {
-    let log = look(Some(deleted_cluster()), everything(false, "somebody")).await;
+async fn foreign_objects_with_the_same_names_are_kept() {
+    let log = reconcile_deletion(Some(deleted_cluster()), cluster_objects(false, "somebody")).await;
     assert_eq!(
         log.summary(),
         ["PATCH clusters/demo"],
@@ -95,38 +95,38 @@ async fn objects_of_others_under_the_same_names_stay() {
 }
 
 #[tokio::test]
-async fn a_namespace_that_is_being_deleted_takes_the_rest_along() {
-    let going = json!({
+async fn a_terminating_namespace_skips_the_cleanup() {
+    let terminating = json!({
         "metadata": {"name": "headwater", "deletionTimestamp": "2026-01-01T00:00:00Z"},
     });
-    let mut objects = vec![(NAMESPACE, going)];
-    objects.extend(everything(true, "u1"));
-    let log = look(Some(deleted_cluster()), objects).await;
+    let mut objects = vec![(NAMESPACE, terminating)];
+    objects.extend(cluster_objects(true, "u1"));
+    let log = reconcile_deletion(Some(deleted_cluster()), objects).await;
     assert_eq!(log.summary(), ["PATCH clusters/demo"]);
 }
 
 #[tokio::test]
-async fn a_policy_that_was_changed_in_time_counts() {
+async fn the_latest_deletion_policy_applies() {
     let mut retained = deleted_cluster();
     retained.spec.deletion_policy = headwater_crds::DeletionPolicy::Retain;
-    let log = look(Some(retained), everything(true, "u1")).await;
+    let log = reconcile_deletion(Some(retained), cluster_objects(true, "u1")).await;
     assert_eq!(log.summary(), ["PATCH clusters/demo"]);
 }
 
 #[tokio::test]
-async fn another_cluster_of_the_name_is_left_alone() {
+async fn a_new_cluster_with_the_same_name_is_left_alone() {
     let mut another = deleted_cluster();
     another.metadata.uid = Some("u2".to_owned());
-    let log = look(Some(another), everything(true, "u2")).await;
+    let log = reconcile_deletion(Some(another), cluster_objects(true, "u2")).await;
     assert!(log.writes().is_empty());
-    let log = look(None, everything(true, "u1")).await;
+    let log = reconcile_deletion(None, cluster_objects(true, "u1")).await;
     assert!(log.writes().is_empty(), "it is gone already");
 }
 
 #[tokio::test]
-async fn a_pod_that_was_left_behind_as_an_orphan_is_evicted_by_its_uid() {
+async fn an_orphaned_pod_is_evicted_by_its_uid() {
     let orphan = vec![(POD, object("demo-0", true, json!([])))];
-    let log = look(Some(deleted_cluster()), orphan).await;
+    let log = reconcile_deletion(Some(deleted_cluster()), orphan).await;
     assert_eq!(log.summary(), ["POST demo-0/eviction", "PATCH demo/status"]);
     let (_, _, body) = &log.writes()[0];
     assert_eq!(

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::{MINIMAL, build, cluster, settings, valid};
 use crate::cluster::claims::{self, Step};
-use crate::cluster::dereference::Found;
+use crate::cluster::dereference::ObservedState;
 use crate::cluster::disk;
 use crate::cluster::slot::Slot;
 use crate::cluster::validate::validate;
@@ -27,10 +27,10 @@ fn claim(requested: &str, capacity: &str) -> PersistentVolumeClaim {
 }
 
 fn sized(size: &str) -> Cluster {
-    let mut declared = cluster(MINIMAL);
-    declared.metadata.namespace = Some("headwater".to_owned());
-    declared.spec.storage.size = headwater_crds::Quantity(size.to_owned());
-    declared
+    let mut resource = cluster(MINIMAL);
+    resource.metadata.namespace = Some("headwater".to_owned());
+    resource.spec.storage.size = headwater_crds::Quantity(size.to_owned());
+    resource
 }
 
 /// Reconciles the disk once after the desired size changed from `before` to `size`. Returns the
@@ -42,40 +42,42 @@ async fn resized(
 ) -> (Vec<Value>, Readiness) {
     let (context, log) = context(vec![(CLAIM.to_owned(), json!(claim))]);
     let earlier = sized(before);
-    let found = Found {
+    let observed = ObservedState {
         slots: vec![Slot {
             claim: Some(claim),
             ..Slot::default()
         }],
         stateful_set: Some(build::stateful_set(&earlier, &valid(&earlier), before)),
-        ..Found::default()
+        ..ObservedState::default()
     };
-    let disk = disk::resize(&context, &sized(size), &found).await.unwrap();
-    let asked = log.writes().into_iter().map(|(_, _, body)| body);
-    let serves = Readiness::Ready {
+    let disk = disk::resize(&context, &sized(size), &observed)
+        .await
+        .unwrap();
+    let writes = log.writes().into_iter().map(|(_, _, body)| body);
+    let ready = Readiness::Ready {
         message: "serves".to_owned(),
     };
-    (asked.collect(), disk.judge(serves))
+    (writes.collect(), disk.combine(ready))
 }
 
 #[test]
-fn a_claim_asks_for_what_the_volume_lacks() {
+fn a_claim_is_resized_only_if_its_volume_is_too_small() {
     let check = |requested, capacity, wanted, expected| {
         let step = claims::plan(&claim(requested, capacity), Some("1Gi"), wanted);
         assert_eq!(step, expected, "{requested} {capacity} {wanted}");
     };
-    let ask = |from: &str, size: &str, capacity: &str| Step::Ask {
+    let resize = |from: &str, size: &str, capacity: &str| Step::Resize {
         from: from.to_owned(),
         size: size.to_owned(),
         capacity: capacity.to_owned(),
     };
     let capacity = || "1Gi".to_owned();
-    check("1Gi", "1Gi", "2Gi", ask("1Gi", "2Gi", "1Gi"));
+    check("1Gi", "1Gi", "2Gi", resize("1Gi", "2Gi", "1Gi"));
     check(
         "2Gi",
         "1Gi",
         "2Gi",
-        Step::Growing {
+        Step::Expanding {
             capacity: capacity(),
         },
     );
@@ -86,40 +88,40 @@ fn a_claim_asks_for_what_the_volume_lacks() {
     // The claim was expanded externally.
     check("9Gi", "1Gi", "1Gi", Step::Nothing);
     let capacity = capacity();
-    check("9Gi", "1Gi", "2Gi", Step::Growing { capacity });
+    check("9Gi", "1Gi", "2Gi", Step::Expanding { capacity });
     let unbound = json!({"spec": {"resources": {"requests": {"storage": "1Gi"}}}, "status": {}});
     let unbound = serde_json::from_value(unbound).unwrap();
     assert_eq!(claims::plan(&unbound, None, "2Gi"), Step::Nothing);
 }
 
 #[tokio::test]
-async fn a_growth_that_does_not_come_about_is_taken_back() {
+async fn an_unfinished_expansion_is_rolled_back() {
     // Roll back to a smaller size, or to the current capacity, which Kubernetes requires the
     // request to exceed.
-    for (size, asked) in [("300Gi", "300Gi"), ("200Gi", "214748364801")] {
-        let (writes, verdict) = resized(claim("20Ti", "200Gi"), "20Ti", size).await;
+    for (size, requested) in [("300Gi", "300Gi"), ("200Gi", "214748364801")] {
+        let (writes, readiness) = resized(claim("20Ti", "200Gi"), "20Ti", size).await;
         let storage = &writes[0]["spec"]["resources"]["requests"]["storage"];
-        assert_eq!((writes.len(), storage), (1, &json!(asked)));
-        let ready = matches!(verdict, Readiness::Ready { .. });
-        assert_eq!(ready, size == "200Gi", "{verdict:?}");
+        assert_eq!((writes.len(), storage), (1, &json!(requested)));
+        let ready = matches!(readiness, Readiness::Ready { .. });
+        assert_eq!(ready, size == "200Gi", "{readiness:?}");
     }
-    let (writes, verdict) = resized(claim("214748364801", "200Gi"), "200Gi", "200Gi").await;
-    assert!(writes.is_empty() && verdict.message() == "serves");
+    let (writes, readiness) = resized(claim("214748364801", "200Gi"), "200Gi", "200Gi").await;
+    assert!(writes.is_empty() && readiness.message() == "serves");
 }
 
 #[tokio::test]
-async fn a_volume_that_is_larger_than_asked_stays_and_holds_up_nothing() {
-    let (writes, verdict) = resized(claim("2Gi", "2Gi"), "2Gi", "1Gi").await;
+async fn an_oversized_volume_is_kept_and_does_not_block_readiness() {
+    let (writes, readiness) = resized(claim("2Gi", "2Gi"), "2Gi", "1Gi").await;
     assert!(writes.is_empty(), "{writes:?}");
-    assert!(matches!(verdict, Readiness::Ready { .. }));
+    assert!(matches!(readiness, Readiness::Ready { .. }));
     let message = "serves; claim data-demo-0 keeps its 2Gi because volumes cannot shrink";
-    assert_eq!(verdict.message(), message);
+    assert_eq!(readiness.message(), message);
 }
 
 #[tokio::test]
-async fn a_growth_that_the_driver_has_given_up_is_for_a_person() {
-    let mut given_up = claim("20Ti", "200Gi");
-    let status = given_up.status.as_mut().unwrap();
+async fn an_infeasible_expansion_stalls_the_cluster() {
+    let mut infeasible = claim("20Ti", "200Gi");
+    let status = infeasible.status.as_mut().unwrap();
     let statuses = [(
         "storage".to_owned(),
         "ControllerResizeInfeasible".to_owned(),
@@ -128,51 +130,55 @@ async fn a_growth_that_the_driver_has_given_up_is_for_a_person() {
     let condition =
         json!([{"type": "ControllerResizeError", "status": "True", "message": "over quota"}]);
     status.conditions = serde_json::from_value(condition).unwrap();
-    let (writes, _) = resized(given_up.clone(), "200Gi", "300Gi").await;
+    let (writes, _) = resized(infeasible.clone(), "200Gi", "300Gi").await;
     assert_eq!(
         writes.len(),
         1,
         "the infeasible request is lowered to a feasible size"
     );
-    let (writes, verdict) = resized(given_up, "20Ti", "20Ti").await;
+    let (writes, readiness) = resized(infeasible, "20Ti", "20Ti").await;
     assert!(writes.is_empty(), "{writes:?}");
-    assert_eq!(verdict.reason(), Reason::ClaimNotResizable);
-    assert!(matches!(verdict, Readiness::Stalled { .. }));
+    assert_eq!(readiness.reason(), Reason::ClaimNotResizable);
+    assert!(matches!(readiness, Readiness::Stalled { .. }));
     for words in ["over quota", "set spec.storage.size back to 200Gi"] {
-        assert!(verdict.message().contains(words), "{}", verdict.message());
+        assert!(
+            readiness.message().contains(words),
+            "{}",
+            readiness.message()
+        );
     }
 }
 
 #[test]
-fn a_class_is_held_against_the_volume_that_there_is() {
-    let judge = |class: Option<&str>, claim: Option<PersistentVolumeClaim>| {
-        let mut declared = sized("1Gi");
-        declared.spec.storage.class_name = class.map(str::to_owned);
-        let found = Found {
+fn the_storage_class_is_checked_against_the_bound_volume() {
+    let validate_class = |class: Option<&str>, claim: Option<PersistentVolumeClaim>| {
+        let mut resource = sized("1Gi");
+        resource.spec.storage.class_name = class.map(str::to_owned);
+        let observed = ObservedState {
             slots: vec![Slot {
                 claim,
                 ..Slot::default()
             }],
-            ..Found::default()
+            ..ObservedState::default()
         };
-        let verdict = validate(&declared, &found, &settings()).map(|_| ());
-        verdict.map_err(|verdict| verdict.message().to_owned())
+        let readiness = validate(&resource, &observed, &settings()).map(|_| ());
+        readiness.map_err(|readiness| readiness.message().to_owned())
     };
     let bound = || Some(claim("1Gi", "1Gi"));
     let mut unbound = claim("1Gi", "1Gi");
     unbound.spec.as_mut().unwrap().volume_name = None;
-    assert_eq!(judge(Some("fast"), None), Ok(()));
-    assert_eq!(judge(Some("fast"), Some(unbound)), Ok(()));
+    assert_eq!(validate_class(Some("fast"), None), Ok(()));
+    assert_eq!(validate_class(Some("fast"), Some(unbound)), Ok(()));
     assert_eq!(
-        judge(Some("standard"), bound()),
+        validate_class(Some("standard"), bound()),
         Ok(()),
         "the class that was the default"
     );
-    assert_eq!(judge(None, bound()), Ok(()));
-    let mut by_hand = claim("1Gi", "1Gi");
-    by_hand.spec.as_mut().unwrap().storage_class_name = Some(String::new());
-    assert_eq!(judge(Some("fast"), Some(by_hand)), Ok(()));
-    let message = judge(Some("fast"), bound()).unwrap_err();
+    assert_eq!(validate_class(None, bound()), Ok(()));
+    let mut manually_bound = claim("1Gi", "1Gi");
+    manually_bound.spec.as_mut().unwrap().storage_class_name = Some(String::new());
+    assert_eq!(validate_class(Some("fast"), Some(manually_bound)), Ok(()));
+    let message = validate_class(Some("fast"), bound()).unwrap_err();
     assert!(
         message.contains("set spec.storage.className to standard"),
         "{message}"
@@ -180,18 +186,18 @@ fn a_class_is_held_against_the_volume_that_there_is() {
 }
 
 #[tokio::test]
-async fn only_a_claim_that_would_get_an_empty_volume_is_made_anew() {
-    let mut vacant = claim("1Gi", "1Gi");
-    assert!(!claims::is_vacant(&vacant), "it has a volume");
-    let spec = vacant.spec.as_mut().unwrap();
+async fn only_an_unprovisioned_claim_is_recreated() {
+    let mut unprovisioned = claim("1Gi", "1Gi");
+    assert!(!claims::is_unprovisioned(&unprovisioned), "it has a volume");
+    let spec = unprovisioned.spec.as_mut().unwrap();
     spec.volume_name = None;
-    let mut restored = vacant.clone();
+    let mut restored = unprovisioned.clone();
     let snapshot = json!({"kind": "VolumeSnapshot", "name": "before"});
     restored.spec.as_mut().unwrap().data_source = serde_json::from_value(snapshot).unwrap();
-    assert!(claims::is_vacant(&vacant) && !claims::is_vacant(&restored));
+    assert!(claims::is_unprovisioned(&unprovisioned) && !claims::is_unprovisioned(&restored));
 
-    let (context, log) = context(vec![(CLAIM.to_owned(), json!(vacant))]);
-    disk::discard(&context, &sized("1Gi"), &vacant)
+    let (context, log) = context(vec![(CLAIM.to_owned(), json!(unprovisioned))]);
+    disk::delete_if_unchanged(&context, &sized("1Gi"), &unprovisioned)
         .await
         .unwrap();
     let writes = log.writes();

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::world::{World, claim_path, pod_path};
 
 /// Asserts that the Cluster settles with `reason` and keeps all its brokers.
-async fn keeps_everything(world: &mut World, reason: &str) {
+async fn assert_settles_with_same_members(world: &mut World, reason: &str) {
     let members = world.members();
     assert_eq!(world.settle().await, reason);
     assert_eq!(world.members(), members);
@@ -13,17 +13,17 @@ async fn keeps_everything(world: &mut World, reason: &str) {
 }
 
 #[tokio::test]
-async fn a_broken_version_stops_one_broker_and_is_taken_back() {
+async fn a_broken_version_stops_one_broker_and_can_be_rolled_back() {
     let mut world = World::ready(3).await;
     world.change(json!({"version": "broken"}));
-    keeps_everything(&mut world, "ImagePullFailed").await;
+    assert_settles_with_same_members(&mut world, "ImagePullFailed").await;
     assert!(!world.is_budget_open());
     // A second container restarts meanwhile.
     let status = world.objects.get_mut(&pod_path("demo-1")).unwrap()["status"].take();
-    keeps_everything(&mut world, "QuorumLost").await;
+    assert_settles_with_same_members(&mut world, "QuorumLost").await;
     world.objects.get_mut(&pod_path("demo-1")).unwrap()["status"] = status;
     world.change(json!({"version": null}));
-    keeps_everything(&mut world, "Ready").await;
+    assert_settles_with_same_members(&mut world, "Ready").await;
     assert_eq!(world.evicted, ["demo-2", "demo-2"]);
 }
 
@@ -32,25 +32,25 @@ async fn a_rollout_waits_for_replicas_and_can_be_paused() {
     let mut world = World::ready(3).await;
     world.is_stuck = true;
     world.change(json!({"version": "9.9.9"}));
-    keeps_everything(&mut world, "Restarting").await;
+    assert_settles_with_same_members(&mut world, "Restarting").await;
     assert!(!world.is_budget_open());
     world.is_stuck = false;
     world.change(json!({"paused": true}));
-    keeps_everything(&mut world, "Paused").await;
+    assert_settles_with_same_members(&mut world, "Paused").await;
     assert!(world.is_budget_open());
     assert_eq!(world.evicted, ["demo-2"]);
 }
 
 #[tokio::test]
-async fn a_token_that_nobody_uses_is_returned() {
+async fn an_unused_disruption_token_is_returned() {
     let mut world = World::ready(3).await;
     world.quorum.token_holder = Some(2);
-    keeps_everything(&mut world, "Ready").await;
+    assert_settles_with_same_members(&mut world, "Ready").await;
     assert_eq!(world.quorum.token_holder, None);
 }
 
 #[tokio::test]
-async fn a_scale_in_is_cancelled_by_the_old_count() {
+async fn a_scale_in_is_cancelled_by_restoring_the_replica_count() {
     let mut world = World::ready(4).await;
     world.is_stuck = true;
     world.change(json!({"replicas": 3}));
@@ -58,30 +58,30 @@ async fn a_scale_in_is_cancelled_by_the_old_count() {
     assert_eq!(world.cluster().status.unwrap().balanced_over, None);
     world.is_stuck = false;
     world.change(json!({"replicas": 4}));
-    keeps_everything(&mut world, "Ready").await;
+    assert_settles_with_same_members(&mut world, "Ready").await;
 }
 
 #[tokio::test]
-async fn a_broker_that_has_left_and_is_wanted_gets_an_empty_volume() {
+async fn a_removed_broker_that_is_still_desired_gets_an_empty_volume() {
     let mut world = World::ready(4).await;
-    let left = world.quorum.members.remove(1);
-    world.quorum.retired_storage_ids.push(left.storage_id);
+    let removed = world.quorum.members.remove(1);
+    world.quorum.retired_storage_ids.push(removed.storage_id);
     assert_eq!(world.settle().await, "Ready");
     assert!(world.members().ends_with("demo-1=5@z1"));
 }
 
 #[tokio::test]
-async fn a_last_copy_is_never_given_up() {
+async fn a_last_replica_is_never_abandoned() {
     let mut ready = World::ready(3).await;
     ready.has_last_copies = true;
     let [mut smaller, mut volume, mut node] = [(); 3].map(|()| ready.clone());
     smaller.change(json!({"replicas": 1}));
-    keeps_everything(&mut smaller, "ScaleInRefused").await;
+    assert_settles_with_same_members(&mut smaller, "ScaleInRefused").await;
     volume.lose_volume("demo-0");
-    keeps_everything(&mut volume, "StorageLost").await;
+    assert_settles_with_same_members(&mut volume, "StorageLost").await;
     node.lose_node("demo-0");
     node.quorum.partitions_unavailable = 1;
-    keeps_everything(&mut node, "Unschedulable").await;
+    assert_settles_with_same_members(&mut node, "Unschedulable").await;
 }
 
 #[tokio::test]
@@ -89,19 +89,19 @@ async fn no_claim_is_deleted_early_or_while_two_nodes_are_gone() {
     let mut world = World::ready(5).await;
     world.change(json!({"replaceAfterSeconds": i64::MAX}));
     world.lose_node("demo-1");
-    keeps_everything(&mut world, "Unschedulable").await;
+    assert_settles_with_same_members(&mut world, "Unschedulable").await;
     world.lose_node("demo-2");
-    keeps_everything(&mut world, "Unschedulable").await;
+    assert_settles_with_same_members(&mut world, "Unschedulable").await;
     world.change(json!({"replaceAfterSeconds": 0}));
-    keeps_everything(&mut world, "Unschedulable").await;
+    assert_settles_with_same_members(&mut world, "Unschedulable").await;
 }
 
 #[tokio::test]
-async fn a_zonal_volume_is_kept_and_a_local_one_is_given_up_with_a_warning() {
+async fn a_zonal_volume_is_kept_and_a_local_one_is_abandoned_with_a_warning() {
     let mut zonal = World::ready(3).await;
     let mut local = zonal.clone();
     zonal.lose_zone("demo-1");
-    keeps_everything(&mut zonal, "Unschedulable").await;
+    assert_settles_with_same_members(&mut zonal, "Unschedulable").await;
     assert_eq!(Vec::from_iter(zonal.warnings), ["VolumeKept"]);
     local.lose_node("demo-1");
     assert_eq!(local.settle().await, "Ready");
@@ -113,30 +113,30 @@ async fn without_a_quorum_nothing_is_formed_joined_or_removed() {
     let mut world = World::ready(3).await;
     world.lose_volume("demo-0");
     world.lose_volume("demo-1");
-    keeps_everything(&mut world, "QuorumLost").await;
+    assert_settles_with_same_members(&mut world, "QuorumLost").await;
     world.change(json!({"replicas": 1}));
-    keeps_everything(&mut world, "QuorumLost").await;
+    assert_settles_with_same_members(&mut world, "QuorumLost").await;
 }
 
 #[tokio::test]
 async fn a_pod_whose_claim_was_deleted_is_not_restarted() {
     let mut world = World::ready(3).await;
     world.terminate(&claim_path("demo-2"));
-    keeps_everything(&mut world, "ClaimTerminating").await;
+    assert_settles_with_same_members(&mut world, "ClaimTerminating").await;
     assert!(!world.is_budget_open());
     world.change(json!({"version": "9.9.9"}));
-    keeps_everything(&mut world, "ClaimTerminating").await;
+    assert_settles_with_same_members(&mut world, "ClaimTerminating").await;
     assert_eq!(world.evicted, [""; 0]);
 }
 
 #[tokio::test]
-async fn a_volume_that_comes_back_after_its_replacement_is_kept() {
+async fn a_volume_restored_after_its_replacement_is_kept() {
     let mut world = World::ready(3).await;
     let old = world.objects[&claim_path("demo-1")].clone();
     world.lose_volume("demo-1");
     assert_eq!(world.settle().await, "Ready");
     world.objects.insert(claim_path("demo-1"), old.clone());
-    keeps_everything(&mut world, "StorageLost").await;
+    assert_settles_with_same_members(&mut world, "StorageLost").await;
     assert_eq!(world.objects[&claim_path("demo-1")], old);
 }
 
@@ -145,9 +145,9 @@ async fn a_new_pod_without_a_node_blocks_neither_drains_nor_restarts() {
     let mut world = World::ready(3).await;
     world.nodes = Some(3);
     world.change(json!({"replicas": 4}));
-    keeps_everything(&mut world, "Unschedulable").await;
+    assert_settles_with_same_members(&mut world, "Unschedulable").await;
     assert!(world.is_budget_open());
     world.change(json!({"version": "9.9.9"}));
-    keeps_everything(&mut world, "Unschedulable").await;
+    assert_settles_with_same_members(&mut world, "Unschedulable").await;
     assert_eq!(world.evicted, ["demo-3", "demo-2", "demo-1", "demo-0"]);
 }

@@ -5,10 +5,10 @@ use headwater_proto::internal::v1::{BrokerState, GetBrokerResponse};
 use serde_json::{Value, json};
 
 use crate::brokers::BrokerError;
-use crate::cluster::observe::obstacle;
+use crate::cluster::observe::blocker;
 use crate::cluster::slot::Slot;
 
-fn found(status: Value, broker: Option<BrokerState>) -> Slot {
+fn slot_with(status: Value, broker: Option<BrokerState>) -> Slot {
     let pod = json!({"metadata": {"name": "demo-0"}, "status": status});
     let broker = broker.map(|state| GetBrokerResponse {
         state: state.into(),
@@ -28,56 +28,60 @@ fn container(state: Value, last: Value) -> Value {
     }]})
 }
 
-fn check(found: &Slot, reason: Reason, words: &[&str]) {
-    let verdict = obstacle(found).unwrap();
+fn check(slot: &Slot, reason: Reason, words: &[&str]) {
+    let readiness = blocker(slot).unwrap();
     assert!(
-        matches!(verdict, Readiness::Reconciling { .. }),
-        "the problem may be transient: {verdict:?}"
+        matches!(readiness, Readiness::Reconciling { .. }),
+        "the problem may be transient: {readiness:?}"
     );
-    assert_eq!(verdict.reason(), reason);
+    assert_eq!(readiness.reason(), reason);
     for word in words {
         assert!(
-            verdict.message().contains(word),
+            readiness.message().contains(word),
             "{word}: {}",
-            verdict.message()
+            readiness.message()
         );
     }
 }
 
 #[test]
-fn a_pod_that_cannot_be_placed_says_why_and_what_would_help() {
+fn an_unschedulable_pod_reports_the_cause_and_the_remedy() {
     let status = json!({"conditions": [{
         "type": "PodScheduled", "status": "False", "message": "0/1 nodes: Insufficient memory",
     }]});
     check(
-        &found(status, None),
+        &slot_with(status, None),
         Reason::Unschedulable,
         &["Insufficient memory", "spec.resources"],
     );
 }
 
 #[test]
-fn an_image_that_cannot_be_had_is_named() {
+fn an_image_pull_failure_names_the_image() {
     let waiting = json!({"waiting": {"reason": "ImagePullBackOff", "message": "not found"}});
-    let found = found(container(waiting, json!({})), None);
-    check(&found, Reason::ImagePullFailed, &["hw:1", "spec.image"]);
+    let slot = slot_with(container(waiting, json!({})), None);
+    check(&slot, Reason::ImagePullFailed, &["hw:1", "spec.image"]);
 }
 
 #[test]
-fn a_broker_that_ends_again_and_again_has_its_last_words_in_the_condition() {
+fn a_crashing_broker_has_its_last_log_line_in_the_condition() {
     let log = "one\nheadwater-broker: the memory limit of 64 MiB is too small\n\n";
-    let ended = json!({"terminated": {"exitCode": 2, "message": log}});
+    let terminated = json!({"terminated": {"exitCode": 2, "message": log}});
     let waiting = json!({"waiting": {"reason": "CrashLoopBackOff", "message": "back-off"}});
-    let looping = found(container(waiting, ended.clone()), None);
+    let looping = slot_with(container(waiting, terminated.clone()), None);
     check(
         &looping,
         Reason::BrokerFailing,
         &["exited with code 2", "64 MiB is too small"],
     );
-    let just_ended = found(container(ended, json!({})), None);
-    check(&just_ended, Reason::BrokerFailing, &["64 MiB is too small"]);
+    let just_exited = slot_with(container(terminated, json!({})), None);
+    check(
+        &just_exited,
+        Reason::BrokerFailing,
+        &["64 MiB is too small"],
+    );
     let killed = json!({"terminated": {"exitCode": 137, "reason": "OOMKilled"}});
-    let killed = found(container(killed, json!({})), None);
+    let killed = slot_with(container(killed, json!({})), None);
     check(
         &killed,
         Reason::BrokerFailing,
@@ -86,47 +90,50 @@ fn a_broker_that_ends_again_and_again_has_its_last_words_in_the_condition() {
 }
 
 #[test]
-fn a_stopped_broker_that_ended_well_only_starts_again() {
-    let ended = json!({"terminated": {"exitCode": 0}});
+fn a_broker_that_exited_cleanly_is_reported_as_starting() {
+    let terminated = json!({"terminated": {"exitCode": 0}});
     check(
-        &found(container(ended, json!({})), None),
+        &slot_with(container(terminated, json!({})), None),
         Reason::BrokerNotReady,
         &["is starting"],
     );
 }
 
 #[test]
-fn a_broker_on_its_way_says_where_it_is() {
+fn a_broker_that_is_not_ready_reports_its_state() {
     let running = || container(json!({"running": {}}), json!({}));
-    let at = |state| found(running(), Some(state));
+    let in_state = |state| slot_with(running(), Some(state));
     check(
-        &at(BrokerState::Unformed),
+        &in_state(BrokerState::Unformed),
         Reason::Forming,
         &["form or join a cluster"],
     );
     check(
-        &at(BrokerState::Opening),
+        &in_state(BrokerState::Opening),
         Reason::BrokerNotReady,
         &["is opening its log"],
     );
     check(
-        &at(BrokerState::Draining),
+        &in_state(BrokerState::Draining),
         Reason::BrokerNotReady,
         &["stopping"],
     );
     check(
-        &at(BrokerState::Serving),
+        &in_state(BrokerState::Serving),
         Reason::BrokerNotReady,
         &["readiness probe"],
     );
-    let mut silent = found(running(), None);
-    silent.silence = Some(BrokerError::Unreachable("no route".to_owned()));
-    check(&silent, Reason::BrokerNotReady, &["no route"]);
+    let mut unreachable = slot_with(running(), None);
+    unreachable.describe_error = Some(BrokerError::Unreachable("no route".to_owned()));
+    check(&unreachable, Reason::BrokerNotReady, &["no route"]);
     check(&Slot::default(), Reason::BrokerNotReady, &["StatefulSet"]);
 }
 
 #[test]
-fn a_broker_that_serves_and_is_ready_is_no_obstacle() {
+fn a_serving_and_ready_broker_has_no_blocker() {
     let status = json!({"conditions": [{"type": "Ready", "status": "True"}]});
-    assert_eq!(obstacle(&found(status, Some(BrokerState::Serving))), None);
+    assert_eq!(
+        blocker(&slot_with(status, Some(BrokerState::Serving))),
+        None
+    );
 }

@@ -76,7 +76,7 @@ async fn a_lost_volume_is_replaced_without_a_record_of_the_last_valid_spec() {
 #[tokio::test]
 async fn a_lost_volume_is_replaced_after_the_tiers_secret_was_deleted() {
     const SECRET: &str = "/api/v1/namespaces/headwater/secrets/key";
-    let mut world = World::declared(3);
+    let mut world = World::with_cluster(3);
     let secret = json!({"data": {"credential.json": "e30="}});
     world.objects.insert(SECRET.to_owned(), secret);
     let tier = json!({"backend": "gcs", "bucket": "b", "credentialsSecret": {"name": "key"}});

@@ -2,22 +2,22 @@
 
 use headwater_crds::{Cluster, ClusterStatus, Readiness, Reason};
 
-use super::{MINIMAL, build, cluster, found, settings, valid};
-use crate::cluster::dereference::Found;
+use super::{MINIMAL, build, cluster, observed_state, settings, valid};
+use crate::cluster::dereference::ObservedState;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::status::status;
 use crate::cluster::validate::validate;
 
 fn with_tier(tier: &str) -> Cluster {
-    let mut declared = cluster(MINIMAL);
-    declared.spec.tier = Some(serde_yaml::from_str(tier).unwrap());
-    declared
+    let mut resource = cluster(MINIMAL);
+    resource.spec.tier = Some(serde_yaml::from_str(tier).unwrap());
+    resource
 }
 
-fn with_keys(keys: &[&str]) -> Found {
-    Found {
+fn with_keys(keys: &[&str]) -> ObservedState {
+    ObservedState {
         tier_keys: Some(keys.iter().map(|key| (*key).to_owned()).collect()),
-        ..Found::default()
+        ..ObservedState::default()
     }
 }
 
@@ -25,34 +25,34 @@ const S3: &str =
     "{backend: s3, bucket: logs, region: eu-west-1, credentialsSecret: {name: tier-key}}";
 
 #[test]
-fn without_a_tier_nothing_of_one_is_in_the_pod_or_the_configuration() {
-    let declared = cluster(MINIMAL);
-    let set = build::stateful_set(&declared, &valid(&declared), "1Gi");
-    let text = serde_yaml::to_string(&set).unwrap() + &valid(&declared).configuration;
+fn without_a_tier_the_pod_and_configuration_have_no_tier_settings() {
+    let resource = cluster(MINIMAL);
+    let set = build::stateful_set(&resource, &valid(&resource), "1Gi");
+    let text = serde_yaml::to_string(&set).unwrap() + &valid(&resource).configuration;
     assert!(!text.contains("tier"), "{text}");
 }
 
 #[test]
-fn credentials_of_the_cloud_need_an_address_and_no_secret() {
-    let declared = with_tier("{backend: gcs, bucket: logs, prefix: prod}");
-    let valid = validate(&declared, &Found::default(), &settings()).unwrap();
+fn cloud_credentials_need_a_url_and_no_secret() {
+    let resource = with_tier("{backend: gcs, bucket: logs, prefix: prod}");
+    let valid = validate(&resource, &ObservedState::default(), &settings()).unwrap();
     assert!(
         valid.configuration.contains("tier.url: gcs://logs/prod\n"),
         "{}",
         valid.configuration
     );
     assert!(!valid.configuration.contains("tier.credentials_dir"));
-    let set = build::stateful_set(&declared, &valid, "1Gi");
+    let set = build::stateful_set(&resource, &valid, "1Gi");
     let text = serde_yaml::to_string(&set).unwrap();
     assert!(!text.contains("tier-credentials"), "{text}");
 }
 
 #[test]
-fn a_secret_that_is_not_there_is_waited_for_with_the_command_that_makes_it() {
-    let verdict = validate(&with_tier(S3), &Found::default(), &settings()).unwrap_err();
-    assert!(matches!(verdict, Readiness::Reconciling { .. }));
-    assert_eq!(verdict.reason(), Reason::TierCredentialsMissing);
-    let message = verdict.message();
+fn a_missing_secret_is_reported_with_the_command_to_create_it() {
+    let readiness = validate(&with_tier(S3), &ObservedState::default(), &settings()).unwrap_err();
+    assert!(matches!(readiness, Readiness::Reconciling { .. }));
+    assert_eq!(readiness.reason(), Reason::TierCredentialsMissing);
+    let message = readiness.message();
     for words in [
         "no Secret tier-key in namespace headwater",
         "create secret generic tier-key -n headwater --from-file=access_key_id \
@@ -63,20 +63,20 @@ fn a_secret_that_is_not_there_is_waited_for_with_the_command_that_makes_it() {
 }
 
 #[test]
-fn a_secret_without_a_key_is_told_which() {
+fn missing_secret_keys_are_named() {
     let check = |tier: &str, keys: &[&str], missing: Option<&str>| {
-        let verdict = validate(&with_tier(tier), &with_keys(keys), &settings());
+        let readiness = validate(&with_tier(tier), &with_keys(keys), &settings());
         let Some(missing) = missing else {
             assert_eq!(
-                verdict.unwrap().tier_secret.as_deref(),
+                readiness.unwrap().tier_secret.as_deref(),
                 Some("tier-key"),
                 "{tier}"
             );
             return;
         };
-        let verdict = verdict.unwrap_err();
-        assert_eq!(verdict.reason(), Reason::TierCredentialsMissing);
-        let message = verdict.message();
+        let readiness = readiness.unwrap_err();
+        assert_eq!(readiness.reason(), Reason::TierCredentialsMissing);
+        let message = readiness.message();
         assert!(
             message.contains(&format!("has no value for {missing};")),
             "{message}"
@@ -92,10 +92,10 @@ fn a_secret_without_a_key_is_told_which() {
 }
 
 #[test]
-fn the_pod_is_not_held_up_by_a_secret_that_was_deleted_later() {
-    let declared = with_tier(S3);
-    let valid = validate(&declared, &found(), &settings()).unwrap();
-    let set = build::stateful_set(&declared, &valid, "1Gi");
+fn a_deleted_credentials_secret_does_not_block_the_pod() {
+    let resource = with_tier(S3);
+    let valid = validate(&resource, &observed_state(), &settings()).unwrap();
+    let set = build::stateful_set(&resource, &valid, "1Gi");
     let pod = set.spec.unwrap().template.spec.unwrap();
     let volumes = pod.volumes.unwrap();
     let volume = volumes
@@ -109,27 +109,27 @@ fn the_pod_is_not_held_up_by_a_secret_that_was_deleted_later() {
 }
 
 #[test]
-fn a_tier_that_no_storage_has_answered_for_is_corrected_and_one_in_use_stays() {
-    let judge = |declared: &Cluster, bucket: Option<&str>| {
-        let found = Found {
+fn a_tier_can_be_corrected_until_it_is_in_use() {
+    let validate_tier = |resource: &Cluster, bucket: Option<&str>| {
+        let observed = ObservedState {
             bucket: bucket.map(str::to_owned),
-            ..found()
+            ..observed_state()
         };
-        validate(declared, &found, &settings()).map(|_| ())
+        validate(resource, &observed, &settings()).map(|_| ())
     };
     let removed = cluster(MINIMAL);
     let moved = with_tier("{backend: s3, bucket: recrods, region: eu-west-1}");
-    let way = S3.replace("eu-west-1", "eu-west-2");
-    for declared in [&removed, &moved, &with_tier(&way)] {
-        assert_eq!(judge(declared, None), Ok(()));
+    let other_region = S3.replace("eu-west-1", "eu-west-2");
+    for resource in [&removed, &moved, &with_tier(&other_region)] {
+        assert_eq!(validate_tier(resource, None), Ok(()));
     }
     let in_use = Some("s3://logs");
     assert_eq!(
-        judge(&with_tier(&way), in_use),
+        validate_tier(&with_tier(&other_region), in_use),
         Ok(()),
         "the region may change"
     );
-    for (declared, words) in [
+    for (resource, words) in [
         (&removed, ["spec.tier is not set", "set spec.tier again"]),
         (
             &moved,
@@ -139,14 +139,14 @@ fn a_tier_that_no_storage_has_answered_for_is_corrected_and_one_in_use_stays() {
             ],
         ),
     ] {
-        let verdict = judge(declared, in_use).unwrap_err();
-        assert_eq!(verdict.reason(), Reason::InvalidSpec);
-        assert!(matches!(verdict, Readiness::Stalled { .. }));
+        let readiness = validate_tier(resource, in_use).unwrap_err();
+        assert_eq!(readiness.reason(), Reason::InvalidSpec);
+        assert!(matches!(readiness, Readiness::Stalled { .. }));
         for part in words.into_iter().chain(["are in s3://logs,"]) {
             assert!(
-                verdict.message().contains(part),
+                readiness.message().contains(part),
                 "{part}: {}",
-                verdict.message()
+                readiness.message()
             );
         }
     }
@@ -154,12 +154,12 @@ fn a_tier_that_no_storage_has_answered_for_is_corrected_and_one_in_use_stays() {
 
 #[test]
 fn the_status_keeps_the_bucket_that_is_in_use() {
-    let declared = with_tier(S3);
-    let found = Found {
+    let resource = with_tier(S3);
+    let observed = ObservedState {
         bucket: Some("s3://logs".to_owned()),
-        ..found()
+        ..observed_state()
     };
     let paused = Outcome::of(crate::cluster::validate::paused());
-    let status = status(&ClusterStatus::default(), &declared, &paused, &found);
+    let status = status(&ClusterStatus::default(), &resource, &paused, &observed);
     assert_eq!(status.tier.as_deref(), Some("s3://logs"));
 }

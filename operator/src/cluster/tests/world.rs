@@ -49,36 +49,36 @@ pub(super) struct World {
 
 /// The operator's connection to the world. It can simulate a crash in the middle of a
 /// reconciliation.
-struct Wire {
+struct Connection {
     world: Mutex<World>,
     /// Number of calls that still get a response. The next call takes effect, but the operator
     /// crashes.
-    calls_left: Mutex<usize>,
+    calls_remaining: Mutex<usize>,
     stopped: Notify,
 }
 
-impl Wire {
+impl Connection {
     fn call<T: Send + 'static>(
         &self,
         writes: bool,
-        act: impl FnOnce(&mut World) -> T,
+        action: impl FnOnce(&mut World) -> T,
     ) -> BoxFuture<'static, T> {
-        let answer = act(&mut self.world.lock().unwrap());
+        let response = action(&mut self.world.lock().unwrap());
         // A crash after a read leaves the same state as a crash after the preceding write.
-        let counts = writes || std::env::var_os("HEADWATER_EXHAUSTIVE").is_some();
-        let mut left = self.calls_left.lock().unwrap();
-        if counts && *left == 0 {
+        let is_counted = writes || std::env::var_os("HEADWATER_EXHAUSTIVE").is_some();
+        let mut remaining = self.calls_remaining.lock().unwrap();
+        if is_counted && *remaining == 0 {
             self.stopped.notify_one();
             return Box::pin(future::pending());
         }
-        *left -= usize::from(counts);
-        Box::pin(future::ready(answer))
+        *remaining -= usize::from(is_counted);
+        Box::pin(future::ready(response))
     }
 }
 
 impl World {
     /// Creates a world with a Cluster that no operator has seen yet.
-    pub(super) fn declared(replicas: i32) -> World {
+    pub(super) fn with_cluster(replicas: i32) -> World {
         let mut world = World::default();
         let mut declared = cluster(MINIMAL);
         declared.metadata.namespace = Some("headwater".to_owned());
@@ -88,7 +88,7 @@ impl World {
     }
 
     pub(super) async fn ready(replicas: i32) -> World {
-        let mut world = World::declared(replicas);
+        let mut world = World::with_cluster(replicas);
         assert_eq!(world.settle().await, "Ready");
         world
     }
@@ -107,30 +107,30 @@ impl World {
 
     /// Reconciles until nothing changes, and returns the reason of the `Ready` condition.
     pub(super) async fn settle(&mut self) -> String {
-        self.operate(usize::MAX).await;
+        self.run_operator(usize::MAX).await;
         let status = self.cluster().status.unwrap();
         ready_reason(&status.conditions).unwrap().to_owned()
     }
 
     /// Runs a new operator until nothing changes or it has made `calls` calls. Returns whether it
     /// crashed.
-    pub(super) async fn operate(&mut self, calls: usize) -> bool {
-        let wire = Arc::new(Wire {
+    pub(super) async fn run_operator(&mut self, calls: usize) -> bool {
+        let connection = Arc::new(Connection {
             world: Mutex::new(self.clone()),
-            calls_left: Mutex::new(calls),
+            calls_remaining: Mutex::new(calls),
             stopped: Notify::new(),
         });
-        let api = wire.clone();
+        let api = connection.clone();
         let client =
-            fake::client(move |asked| api.call(asked.0 != "GET", |world| world.serve(asked)));
-        let context = Context::new(client, settings(), wire.clone(), Metrics::default());
-        let seen = self.cluster();
+            fake::client(move |request| api.call(request.0 != "GET", |world| world.serve(request)));
+        let context = Context::new(client, settings(), connection.clone(), Metrics::default());
+        let cached = self.cluster();
         for _ in 0..ROUNDS_MAX {
             let is_stopped = tokio::select! {
-                done = reconcile_once(&seen, &context) => done.map(|_| false).unwrap(),
-                () = wire.stopped.notified() => true,
+                done = reconcile_once(&cached, &context) => done.map(|_| false).unwrap(),
+                () = connection.stopped.notified() => true,
             };
-            let mut world = wire.world.lock().unwrap();
+            let mut world = connection.world.lock().unwrap();
             world.run_controllers();
             world.run_brokers();
             let is_settled = *world == *self;

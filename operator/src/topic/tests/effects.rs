@@ -8,10 +8,10 @@ use headwater_proto::internal::v1 as internal;
 use headwater_proto::v1;
 use uuid::Uuid;
 
-use super::{actual, found, topic, valid};
-use crate::brokers::{Answer, BrokerEndpoint, BrokerError, Brokers};
+use super::{actual, observed_state, topic, valid};
+use crate::brokers::{BrokerEndpoint, BrokerError, Brokers, ResponseFuture};
 use crate::context::{Context, Settings};
-use crate::fake::{Log, server, unasked};
+use crate::fake::{Log, server, unexpected_call};
 use crate::metrics::Metrics;
 use crate::topic::converge;
 use crate::topic::validate::validate;
@@ -19,14 +19,14 @@ use crate::topic::validate::validate;
 const DAY_MS: i64 = 86_400_000;
 
 /// Fills in the cluster's defaults for unset fields.
-fn in_force(own: v1::TopicConfig) -> v1::TopicConfig {
+fn effective(config: v1::TopicConfig) -> v1::TopicConfig {
     v1::TopicConfig {
-        tiering: Some(own.tiering.unwrap_or(true)),
-        retention_ms: Some(own.retention_ms.unwrap_or(7 * DAY_MS)),
-        retention_bytes: Some(own.retention_bytes.unwrap_or(-1)),
-        local_retention_ms: Some(own.local_retention_ms.unwrap_or(DAY_MS)),
-        local_retention_bytes: Some(own.local_retention_bytes.unwrap_or(-1)),
-        ..own
+        tiering: Some(config.tiering.unwrap_or(true)),
+        retention_ms: Some(config.retention_ms.unwrap_or(7 * DAY_MS)),
+        retention_bytes: Some(config.retention_bytes.unwrap_or(-1)),
+        local_retention_ms: Some(config.local_retention_ms.unwrap_or(DAY_MS)),
+        local_retention_bytes: Some(config.local_retention_bytes.unwrap_or(-1)),
+        ..config
     }
 }
 
@@ -34,57 +34,57 @@ fn in_force(own: v1::TopicConfig) -> v1::TopicConfig {
 struct Fake {
     log: Log,
     /// The events that had been published when the update was requested.
-    known: Mutex<Option<Vec<[String; 3]>>>,
+    events_at_update: Mutex<Option<Vec<[String; 3]>>>,
 }
 
 impl Fake {
     fn topic_with(config: v1::TopicConfig) -> v1::Topic {
         v1::Topic {
-            effective_config: Some(in_force(config)),
+            effective_config: Some(effective(config)),
             ..actual(config)
         }
     }
 }
 
-fn answer<T: Send + 'static>(value: T) -> Answer<T> {
+fn respond<T: Send + 'static>(value: T) -> ResponseFuture<T> {
     async { Ok(value) }.boxed()
 }
 
 impl Brokers for Fake {
-    fn describe(&self, _: &BrokerEndpoint) -> Answer<internal::GetBrokerResponse> {
-        unasked()
+    fn describe(&self, _: &BrokerEndpoint) -> ResponseFuture<internal::GetBrokerResponse> {
+        unexpected_call()
     }
 
-    fn form(&self, _: &BrokerEndpoint, _: Uuid, _: String) -> Answer<i32> {
-        unasked()
+    fn form(&self, _: &BrokerEndpoint, _: Uuid, _: String) -> ResponseFuture<i32> {
+        unexpected_call()
     }
 
-    fn join(&self, _: &BrokerEndpoint, _: internal::JoinClusterRequest) -> Answer<()> {
-        unasked()
+    fn join(&self, _: &BrokerEndpoint, _: internal::JoinClusterRequest) -> ResponseFuture<()> {
+        unexpected_call()
     }
 
-    fn members(&self, _: &BrokerEndpoint) -> Answer<internal::GetMembersResponse> {
-        unasked()
+    fn members(&self, _: &BrokerEndpoint) -> ResponseFuture<internal::GetMembersResponse> {
+        unexpected_call()
     }
 
     fn change_members(
         &self,
         _: &BrokerEndpoint,
         _: internal::change_members_request::Change,
-    ) -> Answer<()> {
-        unasked()
+    ) -> ResponseFuture<()> {
+        unexpected_call()
     }
 
-    fn check_configuration(&self, _: &BrokerEndpoint, _: String) -> Answer<Vec<String>> {
-        unasked()
+    fn check_configuration(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Vec<String>> {
+        unexpected_call()
     }
 
-    fn topic(&self, _: &BrokerEndpoint, _: String) -> Answer<Option<v1::Topic>> {
-        answer(Some(Fake::topic_with(v1::TopicConfig::default())))
+    fn topic(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Option<v1::Topic>> {
+        respond(Some(Fake::topic_with(v1::TopicConfig::default())))
     }
 
-    fn create_topic(&self, _: &BrokerEndpoint, _: v1::Topic) -> Answer<v1::Topic> {
-        unasked()
+    fn create_topic(&self, _: &BrokerEndpoint, _: v1::Topic) -> ResponseFuture<v1::Topic> {
+        unexpected_call()
     }
 
     fn update_topic(
@@ -92,35 +92,39 @@ impl Brokers for Fake {
         _: &BrokerEndpoint,
         topic: v1::Topic,
         _: Vec<String>,
-    ) -> Answer<v1::Topic> {
-        let before = self.known.lock().unwrap().replace(self.log.events());
+    ) -> ResponseFuture<v1::Topic> {
+        let before = self
+            .events_at_update
+            .lock()
+            .unwrap()
+            .replace(self.log.events());
         assert_eq!(before, None, "the update is requested once");
         assert_eq!(
             topic.revision, 41,
             "the update targets the announced revision"
         );
-        answer(Fake::topic_with(topic.config.unwrap()))
+        respond(Fake::topic_with(topic.config.unwrap()))
     }
 
-    fn try_update_topic(
+    fn dry_run_update_topic(
         &self,
         _: &BrokerEndpoint,
         topic: v1::Topic,
         _: Vec<String>,
-    ) -> Answer<v1::Topic> {
-        answer(Fake::topic_with(topic.config.unwrap()))
+    ) -> ResponseFuture<v1::Topic> {
+        respond(Fake::topic_with(topic.config.unwrap()))
     }
 
-    fn delete_topic(&self, _: &BrokerEndpoint, _: String, _: String) -> Answer<bool> {
-        unasked()
+    fn delete_topic(&self, _: &BrokerEndpoint, _: String, _: String) -> ResponseFuture<bool> {
+        unexpected_call()
     }
 
-    fn partitions(&self, _: &BrokerEndpoint, _: String) -> Answer<Vec<v1::Partition>> {
-        answer(Vec::new())
+    fn partitions(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Vec<v1::Partition>> {
+        respond(Vec::new())
     }
 
-    fn findings(&self, _: &BrokerEndpoint) -> Answer<Vec<v1::Finding>> {
-        unasked()
+    fn findings(&self, _: &BrokerEndpoint) -> ResponseFuture<Vec<v1::Finding>> {
+        unexpected_call()
     }
 
     fn watch_metadata(
@@ -133,10 +137,13 @@ impl Brokers for Fake {
 
 /// Applies `spec` and returns the type and note of each event published before the update was
 /// requested.
-async fn told_before(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
+async fn events_before_update(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
     let (client, log) = server(Vec::new());
-    let known = Mutex::new(None);
-    let brokers = Arc::new(Fake { log, known });
+    let events = Mutex::new(None);
+    let brokers = Arc::new(Fake {
+        log,
+        events_at_update: events,
+    });
     let settings = Settings {
         namespace: "headwater".to_owned(),
         cluster_namespaces: vec!["shop".to_owned()],
@@ -146,9 +153,9 @@ async fn told_before(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
     let mut valid = valid(spec);
     valid.has_tier = has_tier;
     converge(&context, &topic(spec), &valid).await.unwrap();
-    let known = brokers.known.lock().unwrap().take();
-    let known = known.expect("the update is requested").into_iter();
-    known
+    let events = brokers.events_at_update.lock().unwrap().take();
+    let events = events.expect("the update is requested").into_iter();
+    events
         .map(|[type_, reason, note]| {
             assert_eq!(reason, "RetentionChanges");
             [type_, note]
@@ -157,18 +164,18 @@ async fn told_before(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
 }
 
 async fn check(spec: &str, type_: &str, words: &[&str]) {
-    let told = told_before(&format!("  partitions: 6\n{spec}"), true).await;
-    let [[told_as, note]] = told.as_slice() else {
-        panic!("one event, not {told:?}");
+    let events = events_before_update(&format!("  partitions: 6\n{spec}"), true).await;
+    let [[actual_type, note]] = events.as_slice() else {
+        panic!("one event, not {events:?}");
     };
-    assert_eq!(told_as, type_, "{note}");
+    assert_eq!(actual_type, type_, "{note}");
     for words in words {
         assert!(note.contains(words), "{words}: {note}");
     }
 }
 
 #[tokio::test]
-async fn what_a_change_does_to_records_is_an_event_before_it_is_asked_for() {
+async fn the_effect_on_records_is_published_before_the_update() {
     check(
         "  tiering: false\n",
         "Warning",
@@ -208,25 +215,25 @@ async fn what_a_change_does_to_records_is_an_event_before_it_is_asked_for() {
 }
 
 #[tokio::test]
-async fn a_change_that_takes_nothing_from_anywhere_is_told_by_itself_alone() {
+async fn a_change_that_removes_no_data_is_not_announced() {
     let none: [[String; 2]; 0] = [];
-    let untold = async |spec: &str, has_tier| {
-        assert_eq!(told_before(spec, has_tier).await, none, "{spec}");
+    let assert_no_event = async |spec: &str, has_tier| {
+        assert_eq!(events_before_update(spec, has_tier).await, none, "{spec}");
     };
-    untold("  partitions: 8\n", true).await;
-    untold("  partitions: 6\n  compression: zstd\n", true).await;
-    untold("  partitions: 6\n  retention: {time: 30d}\n", true).await;
+    assert_no_event("  partitions: 8\n", true).await;
+    assert_no_event("  partitions: 6\n  compression: zstd\n", true).await;
+    assert_no_event("  partitions: 6\n  retention: {time: 30d}\n", true).await;
     // The setting has no effect without a tier.
-    untold("  partitions: 6\n  tiering: false\n", false).await;
+    assert_no_event("  partitions: 6\n  tiering: false\n", false).await;
 }
 
 #[test]
-fn a_tier_is_known_from_the_resource_of_the_cluster() {
-    use crate::context::Declared;
+fn has_tier_follows_the_cluster_spec() {
+    use crate::context::ClusterLookup;
     let spec = "  partitions: 6\n";
     assert!(!valid(spec).has_tier);
-    let mut found = found();
+    let mut observed = observed_state();
     let tier = "  tier: {backend: gcs, bucket: logs}\n";
-    found.cluster = Declared::Is(super::cluster(tier));
-    assert!(validate(&topic(spec), &found).unwrap().has_tier);
+    observed.cluster = ClusterLookup::Present(super::cluster(tier));
+    assert!(validate(&topic(spec), &observed).unwrap().has_tier);
 }

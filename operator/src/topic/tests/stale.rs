@@ -7,7 +7,7 @@ use serde_json::json;
 
 use super::topic;
 use crate::fake::context;
-use crate::topic::{Error, reconcile_once, tell};
+use crate::topic::{Error, reconcile_once, report_error};
 
 const PATH: &str = "/apis/headwater.dev/v1alpha1/namespaces/shop/topics/orders";
 
@@ -24,15 +24,15 @@ fn with_topic() -> Topic {
 }
 
 #[tokio::test]
-async fn a_deleted_resource_is_not_acted_upon_nor_is_another_of_its_name() {
+async fn a_deleted_or_recreated_resource_is_not_reconciled() {
     let mut another = topic("");
     another.metadata.uid = Some("b".to_owned());
-    for (there, acts) in [
+    for (stored, acts) in [
         (None, false),
         (Some(another), false),
         (Some(topic("")), true),
     ] {
-        let objects = there.map(|topic| (PATH.to_owned(), json!(topic)));
+        let objects = stored.map(|topic| (PATH.to_owned(), json!(topic)));
         let (context, log) = context(objects.into_iter().collect());
         reconcile_once(&topic(""), &context).await.unwrap();
         // A reconciliation writes a status, because the Cluster's namespace is not managed.
@@ -41,21 +41,23 @@ async fn a_deleted_resource_is_not_acted_upon_nor_is_another_of_its_name() {
 }
 
 #[tokio::test]
-async fn a_new_topic_of_another_operators_cluster_is_left_to_that_one() {
-    for (age_s, speaks) in [(0, false), (60, true)] {
+async fn a_new_topic_of_an_unmanaged_cluster_is_left_to_other_operators() {
+    for (age_s, writes_status) in [(0, false), (60, true)] {
         let mut new = topic("");
         let created = Timestamp::now() - SignedDuration::from_secs(age_s);
         new.metadata.creation_timestamp = Some(Time(created));
         let (context, log) = context(vec![(PATH.to_owned(), json!(new))]);
         reconcile_once(&new, &context).await.unwrap();
-        assert_eq!(!log.writes().is_empty(), speaks, "{age_s} s old");
+        assert_eq!(!log.writes().is_empty(), writes_status, "{age_s} s old");
     }
 }
 
 #[tokio::test]
-async fn an_error_that_is_told_does_not_forget_which_topic_the_resource_has() {
+async fn reporting_an_error_keeps_the_topic_id() {
     let (context, log) = context(vec![(PATH.to_owned(), json!(with_topic()))]);
-    tell(&topic(""), &context, &Error::Slow).await.unwrap();
+    report_error(&topic(""), &context, &Error::Timeout)
+        .await
+        .unwrap();
     let writes = log.writes();
     let [(_, path, patch)] = &writes[..] else {
         panic!("{writes:?}");

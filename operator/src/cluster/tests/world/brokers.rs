@@ -10,19 +10,19 @@ use headwater_proto::v1;
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{Wire, World, pod_path};
-use crate::brokers::{Answer, BrokerEndpoint, BrokerError, Brokers};
-use crate::fake::unasked;
+use super::{Connection, World, pod_path};
+use crate::brokers::{BrokerEndpoint, BrokerError, Brokers, ResponseFuture};
+use crate::fake::unexpected_call;
 
 const SYNC_ROUNDS: i32 = 2;
 
-fn pod_of(at: &BrokerEndpoint) -> &str {
-    at.address.trim_end_matches(":7651")
+fn pod_of(endpoint: &BrokerEndpoint) -> &str {
+    endpoint.address.trim_end_matches(":7651")
 }
 
-fn refused(reason: &str) -> Result<(), BrokerError> {
+fn rejected(reason: &str) -> Result<(), BrokerError> {
     let (reason, message) = (reason.to_owned(), String::new());
-    Err(BrokerError::Refused { reason, message })
+    Err(BrokerError::Rejected { reason, message })
 }
 
 impl World {
@@ -43,12 +43,12 @@ impl World {
             }
         }
         let is_synced = quorum.partitions_syncing == 0;
-        let left = quorum
+        let removed = quorum
             .members
             .extract_if(.., |member| is_synced && member.leaving && !member.assigned);
         quorum
             .retired_storage_ids
-            .extend(left.map(|member| member.storage_id));
+            .extend(removed.map(|member| member.storage_id));
         let live = quorum.members.iter().filter(|member| !member.fenced);
         let live: Vec<i32> = live.map(|member| member.broker_id).collect();
         let leader = quorum
@@ -122,12 +122,12 @@ impl World {
             Change::TakeToken(id) if quorum.any_may_stop || quorum.token_holder == Some(id) => {
                 quorum.token_holder = Some(id)
             }
-            Change::TakeToken(_) => return refused("DISRUPTION_UNSAFE"),
+            Change::TakeToken(_) => return rejected("DISRUPTION_UNSAFE"),
             Change::ReturnToken(_) => quorum.token_holder = None,
             Change::Rebalance(_) => quorum.leaders_displaced = 0,
             Change::SetRack(set) => self.member(set.broker_id).rack = set.rack,
             Change::ScaleIn(_) | Change::Replace(_) if self.has_last_copies => {
-                return refused("LAST_COPY");
+                return rejected("LAST_COPY");
             }
             Change::ScaleIn(leaving) => leaving
                 .broker_ids
@@ -143,74 +143,84 @@ impl World {
     }
 }
 
-impl Brokers for Wire {
-    fn describe(&self, at: &BrokerEndpoint) -> Answer<GetBrokerResponse> {
-        self.call(false, |world| Ok(world.describe(pod_of(at))))
+impl Brokers for Connection {
+    fn describe(&self, endpoint: &BrokerEndpoint) -> ResponseFuture<GetBrokerResponse> {
+        self.call(false, |world| Ok(world.describe(pod_of(endpoint))))
     }
 
-    fn form(&self, at: &BrokerEndpoint, cluster: Uuid, storage: String) -> Answer<i32> {
+    fn form(
+        &self,
+        endpoint: &BrokerEndpoint,
+        cluster: Uuid,
+        storage: String,
+    ) -> ResponseFuture<i32> {
         self.call(true, |world| {
             assert_eq!(
                 world.cluster_id.replace(cluster.to_string()),
                 None,
                 "a second cluster"
             );
-            Ok(world.register(pod_of(at), storage))
+            Ok(world.register(pod_of(endpoint), storage))
         })
     }
 
-    fn join(&self, at: &BrokerEndpoint, request: JoinClusterRequest) -> Answer<()> {
+    fn join(&self, endpoint: &BrokerEndpoint, request: JoinClusterRequest) -> ResponseFuture<()> {
         self.call(true, |world| {
             assert_eq!(world.cluster_id, Some(request.cluster_id));
-            world.register(pod_of(at), request.storage_id);
+            world.register(pod_of(endpoint), request.storage_id);
             Ok(())
         })
     }
 
-    fn members(&self, _: &BrokerEndpoint) -> Answer<GetMembersResponse> {
+    fn members(&self, _: &BrokerEndpoint) -> ResponseFuture<GetMembersResponse> {
         self.call(false, |world| Ok(world.quorum.clone()))
     }
 
-    fn change_members(&self, _: &BrokerEndpoint, change: Change) -> Answer<()> {
+    fn change_members(&self, _: &BrokerEndpoint, change: Change) -> ResponseFuture<()> {
         self.call(true, |world| world.change_members(change))
     }
 
-    fn check_configuration(&self, _: &BrokerEndpoint, file: String) -> Answer<Vec<String>> {
+    fn check_configuration(&self, _: &BrokerEndpoint, file: String) -> ResponseFuture<Vec<String>> {
         let unknown = file.lines().filter(|line| line.starts_with("unknown"));
         self.call(false, |_| Ok(unknown.map(str::to_owned).collect()))
     }
 
-    fn findings(&self, _: &BrokerEndpoint) -> Answer<Vec<v1::Finding>> {
+    fn findings(&self, _: &BrokerEndpoint) -> ResponseFuture<Vec<v1::Finding>> {
         self.call(false, |_| Ok(Vec::new()))
     }
 
-    fn topic(&self, _: &BrokerEndpoint, _: String) -> Answer<Option<v1::Topic>> {
-        unasked()
+    fn topic(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Option<v1::Topic>> {
+        unexpected_call()
     }
 
-    fn create_topic(&self, _: &BrokerEndpoint, _: v1::Topic) -> Answer<v1::Topic> {
-        unasked()
+    fn create_topic(&self, _: &BrokerEndpoint, _: v1::Topic) -> ResponseFuture<v1::Topic> {
+        unexpected_call()
     }
 
-    fn update_topic(&self, _: &BrokerEndpoint, _: v1::Topic, _: Vec<String>) -> Answer<v1::Topic> {
-        unasked()
-    }
-
-    fn try_update_topic(
+    fn update_topic(
         &self,
         _: &BrokerEndpoint,
         _: v1::Topic,
         _: Vec<String>,
-    ) -> Answer<v1::Topic> {
-        unasked()
+    ) -> ResponseFuture<v1::Topic> {
+        unexpected_call()
     }
 
-    fn delete_topic(&self, _: &BrokerEndpoint, _: String, _: String) -> Answer<bool> {
-        unasked()
+    fn dry_run_update_topic(
+        &self,
+        _: &BrokerEndpoint,
+        _: v1::Topic,
+        _: Vec<String>,
+    ) -> ResponseFuture<v1::Topic> {
+        unexpected_call()
     }
 
-    fn partitions(&self, _: &BrokerEndpoint, _: String) -> Answer<Vec<v1::Partition>> {
-        unasked()
+    fn delete_topic(&self, _: &BrokerEndpoint, _: String, _: String) -> ResponseFuture<bool> {
+        unexpected_call()
+    }
+
+    fn partitions(&self, _: &BrokerEndpoint, _: String) -> ResponseFuture<Vec<v1::Partition>> {
+        unexpected_call()
     }
 
     fn watch_metadata(

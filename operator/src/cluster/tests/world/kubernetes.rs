@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::World;
 use crate::cluster::build::{HOSTNAME_LABEL, ZONE_LABEL, digest};
-use crate::fake::{Asked, DRY_RUN, read};
+use crate::fake::{DRY_RUN, RecordedRequest, read};
 
 pub(in crate::cluster) const CLUSTER: &str =
     "/apis/headwater.dev/v1alpha1/namespaces/headwater/clusters/demo";
@@ -35,7 +35,7 @@ fn is_terminating(object: &Value) -> bool {
 }
 
 impl World {
-    pub(super) fn serve(&mut self, (method, path, body): Asked) -> (u16, Value) {
+    pub(super) fn serve(&mut self, (method, path, body): RecordedRequest) -> (u16, Value) {
         let name = body["metadata"]["name"].as_str().unwrap_or_default();
         match method.as_str() {
             // The operator lists nodes only by labels that deleted nodes had.
@@ -166,7 +166,7 @@ impl World {
                 self.objects.remove(&claim);
             }
             match self.objects.get(&pod) {
-                Some(there) if is_terminating(there) || !is_wanted || is_released => {
+                Some(existing) if is_terminating(existing) || !is_wanted || is_released => {
                     drop(self.objects.remove(&pod))
                 }
                 None if is_wanted => self.make_pod(&set, ordinal),

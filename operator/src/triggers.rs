@@ -25,7 +25,7 @@ const REOPEN_AFTER: Duration = Duration::from_secs(1);
 
 /// The single watch of a namespace's Clusters. Both controllers use it, and the Cluster controller
 /// drives it.
-pub(crate) struct Clusters {
+pub(crate) struct ClusterWatch {
     pub(crate) namespace: String,
     pub(crate) store: Store<Cluster>,
     pub(crate) changes: BoxStream<'static, watcher::Result<Cluster>>,
@@ -35,20 +35,20 @@ pub(crate) struct Clusters {
 
 /// Triggers reconciliations in both controllers.
 #[derive(Clone)]
-pub(crate) struct Follower {
+pub(crate) struct Triggers {
     context: Arc<Context>,
     topics: UnboundedSender<ObjectRef<Topic>>,
     /// Keyed by namespace.
     clusters: HashMap<String, UnboundedSender<ObjectRef<Cluster>>>,
 }
 
-impl Follower {
+impl Triggers {
     /// Returns the triggers and the receiver of Topics to reconcile.
-    pub(crate) fn new(context: Arc<Context>) -> (Follower, UnboundedReceiver<ObjectRef<Topic>>) {
+    pub(crate) fn new(context: Arc<Context>) -> (Triggers, UnboundedReceiver<ObjectRef<Topic>>) {
         let (topics, woken) = unbounded();
         let clusters = HashMap::new();
         (
-            Follower {
+            Triggers {
                 context,
                 topics,
                 clusters,
@@ -58,12 +58,13 @@ impl Follower {
     }
 
     /// Watches the Clusters of a namespace, and wakes the Topics of each that changes.
-    pub(crate) fn watch(&mut self, namespace: &str) -> Clusters {
+    pub(crate) fn watch(&mut self, namespace: &str) -> ClusterWatch {
         let api: Api<Cluster> = Api::namespaced(self.context.client.clone(), namespace);
         let (store, writer) = store();
         let (wake, woken) = unbounded();
         self.clusters.insert(namespace.to_owned(), wake);
-        let (follower, all, listed) = (self.clone(), store.clone(), namespace.to_owned());
+        let (triggers, all, watched_namespace) =
+            (self.clone(), store.clone(), namespace.to_owned());
         // Ignore status changes, which reach Topics through the directory.
         let spec = |cluster: &Arc<Cluster>| {
             (
@@ -75,7 +76,7 @@ impl Follower {
         let events = watcher(api, watcher::Config::default()).reflect(writer);
         let events = events.inspect_ok(move |event| {
             if let watcher::Event::InitDone = event {
-                follower.context.clusters[&listed].get_or_init(|| all.clone());
+                triggers.context.clusters[&watched_namespace].get_or_init(|| all.clone());
             }
             let now: HashMap<ClusterKey, _> = all.state().iter().map(spec).collect();
             let keys: HashSet<&ClusterKey> = now.keys().chain(before.keys()).collect();
@@ -84,15 +85,15 @@ impl Follower {
                 .filter(|key| now.get(*key) != before.get(*key))
             {
                 if !now.contains_key(key) {
-                    follower.context.directory.gone(key.clone());
+                    triggers.context.directory.mark_deleted(key.clone());
                 }
                 // After a relist, the store is updated only when the list completes.
-                follower.wake_cluster(key);
-                follower.wake_topics(key, |_| true);
+                triggers.wake_cluster(key);
+                triggers.wake_topics(key, |_| true);
             }
             before = now;
         });
-        Clusters {
+        ClusterWatch {
             namespace: namespace.to_owned(),
             store,
             changes: events.applied_objects().boxed(),
@@ -103,7 +104,7 @@ impl Follower {
     /// Watches the metadata of every cluster in the directory.
     pub(crate) async fn run(self, mut changes: broadcast::Receiver<ClusterKey>) {
         let mut tasks = JoinSet::new();
-        let mut followed: HashMap<ClusterKey, AbortHandle> = HashMap::new();
+        let mut watch_tasks: HashMap<ClusterKey, AbortHandle> = HashMap::new();
         loop {
             let clusters = match changes.recv().await {
                 Ok(cluster) => vec![cluster],
@@ -113,8 +114,8 @@ impl Follower {
             while tasks.try_join_next().is_some() {}
             for cluster in clusters {
                 self.wake_topics(&cluster, |_| true);
-                let task = tasks.spawn(self.clone().follow_metadata(cluster.clone()));
-                if let Some(old) = followed.insert(cluster, task) {
+                let task = tasks.spawn(self.clone().watch_metadata(cluster.clone()));
+                if let Some(old) = watch_tasks.insert(cluster, task) {
                     old.abort();
                 }
             }
@@ -122,7 +123,7 @@ impl Follower {
     }
 
     /// Watches the metadata of one cluster for as long as it has brokers.
-    async fn follow_metadata(self, cluster: ClusterKey) {
+    async fn watch_metadata(self, cluster: ClusterKey) {
         let mut known: Option<HashMap<String, v1::TopicMetadata>> = None;
         while let Some(endpoint) = self.context.directory.get(&cluster).endpoint() {
             let mut metadata = self.context.brokers.watch_metadata(endpoint);
@@ -156,10 +157,10 @@ impl Follower {
         }
     }
 
-    fn wake_topics(&self, cluster: &ClusterKey, which: impl Fn(&Topic) -> bool) {
+    fn wake_topics(&self, cluster: &ClusterKey, filter: impl Fn(&Topic) -> bool) {
         for topic in self.context.all_topics() {
             let (namespace, name) = topic.cluster();
-            if namespace == cluster.0 && name == cluster.1 && which(&topic) {
+            if namespace == cluster.0 && name == cluster.1 && filter(&topic) {
                 // Sending fails only if the receiver is gone.
                 drop(self.topics.unbounded_send(ObjectRef::from_obj(&*topic)));
             }
