@@ -60,7 +60,7 @@ impl ApacheKafka {
             processes.push(Process::start(&mut server).expect("java runs"));
         }
         for (id, (process, port)) in (1..).zip(processes.iter_mut().zip(&ports)) {
-            if let Err(error) = process.wait_until_it_listens(*port, START_TIMEOUT) {
+            if let Err(error) = process.wait_until_listening(*port, START_TIMEOUT) {
                 let log = std::fs::read_to_string(directory.path().join(format!("{id}.log")));
                 panic!("Kafka {id}: {error}\n{}", log.unwrap_or_default());
             }

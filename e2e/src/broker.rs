@@ -9,11 +9,11 @@ use std::time::{Duration, Instant};
 
 use headwater_client::{Client, ClientConfig};
 
-use crate::process::forget;
+use crate::process::remove_env_vars;
 use crate::{Process, Program, free_port};
 
 /// Maximum time for a broker to become ready or to stop.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 #[derive(Clone, Debug, Default)]
 pub struct BrokerOptions {
@@ -112,8 +112,8 @@ impl Broker {
 
     /// Connects a client with a short retry backoff.
     pub async fn client(&self) -> Client {
-        let pause = Duration::from_millis(20);
-        let config = ClientConfig::new(self.endpoint()).backoff(pause, pause * 5);
+        let backoff = Duration::from_millis(20);
+        let config = ClientConfig::new(self.endpoint()).backoff(backoff, backoff * 5);
         Client::connect(config).await.expect("the broker is ready")
     }
 
@@ -144,14 +144,14 @@ impl Broker {
 
     /// Stops the process gracefully and waits for it to exit.
     pub fn stop(&mut self) -> ExitStatus {
-        let ended = self.process.stop(PATIENCE);
-        ended.unwrap_or_else(|| panic!("the broker does not stop:\n{}", self.log()))
+        let status = self.process.stop(TIMEOUT);
+        status.unwrap_or_else(|| panic!("the broker does not stop:\n{}", self.log()))
     }
 
     /// Waits until the process exits by itself.
     pub fn wait_for_exit(&mut self) -> ExitStatus {
-        let ended = self.process.wait(PATIENCE);
-        ended.unwrap_or_else(|| panic!("the broker keeps running:\n{}", self.log()))
+        let status = self.process.wait(TIMEOUT);
+        status.unwrap_or_else(|| panic!("the broker keeps running:\n{}", self.log()))
     }
 
     /// Resident memory, in bytes.
@@ -179,9 +179,9 @@ impl Broker {
         let port = self.http_port;
         let ready = self
             .process
-            .wait_until(PATIENCE, || http_get(port, "/readyz").is_some());
-        if let Err(why) = ready {
-            panic!("the broker is not ready: {why}\n{}", self.log());
+            .wait_until(TIMEOUT, || http_get(port, "/readyz").is_some());
+        if let Err(error) = ready {
+            panic!("the broker is not ready: {error}\n{}", self.log());
         }
         self.started_in = start.elapsed();
     }
@@ -237,13 +237,14 @@ fn spawn(
         .stdout(Stdio::null())
         .stderr(log.expect("the log can be written"));
     // Do not inherit settings from the test's environment.
-    forget(&mut command, &FORGOTTEN);
+    remove_env_vars(&mut command, &REMOVED_ENV_PREFIXES);
     command.envs(options.environment.iter().cloned());
     Process::start(&mut command).expect("the broker can be started")
 }
 
 /// Prefixes of environment variables that hold broker settings or object store credentials.
-const FORGOTTEN: [&str; 6] = ["HEADWATER_", "AWS_", "AZURE_", "AZBLOB_", "GOOGLE_", "GCE_"];
+const REMOVED_ENV_PREFIXES: [&str; 6] =
+    ["HEADWATER_", "AWS_", "AZURE_", "AZBLOB_", "GOOGLE_", "GCE_"];
 
 fn http_get(port: u16, path: &str) -> Option<String> {
     let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, port)).ok()?;
@@ -252,8 +253,8 @@ fn http_get(port: u16, path: &str) -> Option<String> {
         "GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
     )
     .ok()?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).ok()?;
-    let (head, body) = answer.split_once("\r\n\r\n")?;
+    let mut response = String::new();
+    stream.read_to_string(&mut response).ok()?;
+    let (head, body) = response.split_once("\r\n\r\n")?;
     head.starts_with("HTTP/1.1 200").then(|| body.to_owned())
 }

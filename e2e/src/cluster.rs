@@ -11,8 +11,8 @@ const SECRET: &str = "5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e
 /// Starts one broker per set of options. The first forms the cluster and the others join it. The
 /// returned directory holds the shared secret, which brokers also read on restart.
 pub fn start_cluster(brokers: impl IntoIterator<Item = BrokerOptions>) -> (Vec<Broker>, TempDir) {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let secret_file = folder.path().join("secret");
+    let directory = tempfile::tempdir().expect("a temporary folder");
+    let secret_file = directory.path().join("secret");
     std::fs::write(&secret_file, SECRET).expect("the secret can be written");
     let mut first = None;
     let start = |(number, mut options): (usize, BrokerOptions)| {
@@ -27,5 +27,5 @@ pub fn start_cluster(brokers: impl IntoIterator<Item = BrokerOptions>) -> (Vec<B
         Broker::start_with(options)
     };
     let brokers = (1..).zip(brokers).map(start).collect();
-    (brokers, folder)
+    (brokers, directory)
 }

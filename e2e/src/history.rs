@@ -51,42 +51,44 @@ impl History {
 
     /// Returns the violations in `read`: lost or moved acknowledged records, duplicates, and offset
     /// gaps or jumps. `read` must hold all records of all partitions in the order received.
-    pub fn faults(&self, read: &[ConsumerRecord]) -> Vec<String> {
-        let mut faults = self.collisions.clone();
+    pub fn violations(&self, read: &[ConsumerRecord]) -> Vec<String> {
+        let mut violations = self.collisions.clone();
         let mut next: HashMap<u32, u64> = HashMap::new();
         let mut seen: HashMap<&[u8], (u32, u64)> = HashMap::new();
         let mut found: BTreeMap<(u32, u64), &Bytes> = BTreeMap::new();
         for record in read {
-            let place = (record.partition, record.offset);
+            let position = (record.partition, record.offset);
             let expected = next
                 .insert(record.partition, record.offset + 1)
                 .unwrap_or(0);
             if record.offset != expected {
-                faults.push(format!(
-                    "{place:?} was read where offset {expected} was due"
+                violations.push(format!(
+                    "{position:?} was read where offset {expected} was due"
                 ));
             }
             let Some(value) = &record.value else {
-                faults.push(format!("{place:?} has no value"));
+                violations.push(format!("{position:?} has no value"));
                 continue;
             };
-            if let Some(first) = seen.insert(value, place) {
-                faults.push(format!("{value:?} is at {first:?} and again at {place:?}"));
+            if let Some(first) = seen.insert(value, position) {
+                violations.push(format!(
+                    "{value:?} is at {first:?} and again at {position:?}"
+                ));
             }
-            found.insert(place, value);
+            found.insert(position, value);
         }
-        for (place, value) in &self.acked {
-            match found.get(place) {
-                None => faults.push(format!("{value:?}, acked at {place:?}, is lost")),
+        for (position, value) in &self.acked {
+            match found.get(position) {
+                None => violations.push(format!("{value:?}, acked at {position:?}, is lost")),
                 Some(other) if *other != value => {
-                    faults.push(format!(
-                        "{value:?} was acked at {place:?}, which holds {other:?}"
+                    violations.push(format!(
+                        "{value:?} was acked at {position:?}, which holds {other:?}"
                     ));
                 }
                 Some(_) => {}
             }
         }
-        faults
+        violations
     }
 }
 
@@ -122,7 +124,11 @@ mod tests {
         }
     }
 
-    fn check(acked: &[(u64, &'static str)], read: &[(u64, &'static str)], faults: &[&str]) {
+    fn check(
+        acked: &[(u64, &'static str)],
+        read: &[(u64, &'static str)],
+        expected_violations: &[&str],
+    ) {
         let mut history = History::default();
         for (offset, value) in acked {
             history.acked(0, *offset, Bytes::from(*value));
@@ -131,40 +137,40 @@ mod tests {
             .iter()
             .map(|(offset, value)| record(*offset, value))
             .collect();
-        let found = history.faults(&read);
-        assert_eq!(found.len(), faults.len(), "{found:?}");
-        for (found, part) in found.iter().zip(faults) {
+        let found = history.violations(&read);
+        assert_eq!(found.len(), expected_violations.len(), "{found:?}");
+        for (found, part) in found.iter().zip(expected_violations) {
             assert!(found.contains(part), "{found} does not contain {part}");
         }
     }
 
     #[test]
-    fn a_true_history_has_no_faults() {
+    fn a_valid_history_has_no_violations() {
         check(&[(0, "a"), (2, "c")], &[(0, "a"), (1, "b"), (2, "c")], &[]);
     }
 
     #[test]
-    fn loss_is_seen() {
+    fn loss_is_detected() {
         check(&[(0, "a"), (1, "b")], &[(0, "a")], &["is lost"]);
     }
 
     #[test]
-    fn a_duplicate_is_seen() {
+    fn a_duplicate_is_detected() {
         check(&[(0, "a")], &[(0, "a"), (1, "a")], &["and again"]);
     }
 
     #[test]
-    fn a_gap_is_seen() {
+    fn a_gap_is_detected() {
         check(&[], &[(0, "a"), (2, "b")], &["was due"]);
     }
 
     #[test]
-    fn a_moved_record_is_seen() {
+    fn a_moved_record_is_detected() {
         check(&[(0, "a")], &[(0, "b"), (1, "a")], &["which holds"]);
     }
 
     #[test]
-    fn one_place_for_two_records_is_seen() {
+    fn an_offset_collision_is_detected() {
         check(&[(0, "a"), (0, "b")], &[(0, "b")], &["acked for"]);
     }
 }

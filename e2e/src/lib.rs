@@ -29,7 +29,7 @@ pub use port::free_port;
 pub use postgres::Postgres;
 pub use process::Process;
 pub use program::{
-    Program, all_flights, dist_folder, headwater, headwater_at_home, repository, sample_day,
+    Program, all_flights, dist_directory, headwater, headwater_with_home, repository, sample_day,
 };
 pub use require::{Tool, kafka_clients, require, require_root, required_path};
 pub use small_disk::SmallDisk;
@@ -44,8 +44,8 @@ pub fn is_exhaustive() -> bool {
 /// Returns the seed from `HEADWATER_SEED`, or a random one. Prints it so that a failure can be
 /// reproduced.
 pub fn seed() -> u64 {
-    let given = std::env::var("HEADWATER_SEED").ok();
-    let seed = given.map_or_else(rand::random, |text| {
+    let configured = std::env::var("HEADWATER_SEED").ok();
+    let seed = configured.map_or_else(rand::random, |text| {
         text.parse().expect("HEADWATER_SEED is a number")
     });
     eprintln!("HEADWATER_SEED={seed}");

@@ -23,11 +23,11 @@ pub struct Load {
 impl Load {
     /// Starts `senders` idempotent producers, each sending round-robin to all partitions.
     pub fn start(client: &Client, topic: &str, partitions: u32, senders: usize) -> Load {
-        Load::start_gently(client, topic, partitions, senders, Duration::ZERO)
+        Load::start_throttled(client, topic, partitions, senders, Duration::ZERO)
     }
 
     /// Like `start`, with a pause after each record, for long-running tests.
-    pub fn start_gently(
+    pub fn start_throttled(
         client: &Client,
         topic: &str,
         partitions: u32,
@@ -88,19 +88,19 @@ async fn send(
         }
         if IN_FLIGHT_MAX <= waiting.len() {
             let (value, delivery) = waiting.pop_front().expect("it is not empty");
-            if settle(&mut history, value, delivery.await) {
+            if record_outcome(&mut history, value, delivery.await) {
                 producer = start();
             }
         }
     }
     for (value, delivery) in waiting {
-        settle(&mut history, value, delivery.await);
+        record_outcome(&mut history, value, delivery.await);
     }
     history
 }
 
 /// Records the outcome. Returns true if the producer must be replaced.
-fn settle(
+fn record_outcome(
     history: &mut History,
     value: Bytes,
     outcome: Result<headwater_client::RecordMetadata, Error>,

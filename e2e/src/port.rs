@@ -13,10 +13,13 @@ use std::sync::Mutex;
 /// moment would inherit the socket for a few milliseconds, during which the port would appear to be
 /// served.
 pub fn free_port() -> u16 {
-    static GIVEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+    static ALLOCATED: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
     loop {
         let port = rand::random_range(20_000..32_000);
-        let new = GIVEN.lock().expect("the lock is not poisoned").insert(port);
+        let new = ALLOCATED
+            .lock()
+            .expect("the lock is not poisoned")
+            .insert(port);
         if new && TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_err() {
             return port;
         }
@@ -28,7 +31,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_port_is_given_twice() {
+    fn no_port_is_allocated_twice() {
         let ports: BTreeSet<u16> = (0..1_000).map(|_| free_port()).collect();
         assert_eq!(ports.len(), 1_000);
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::{Process, free_port};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A server on loopback, stopped when dropped. If the test runs as root, the server runs as the package's user.
 pub struct Postgres {
@@ -17,7 +17,7 @@ pub struct Postgres {
     programs: PathBuf,
     user: Option<(u32, u32)>,
     process: Process,
-    _folder: tempfile::TempDir,
+    _directory: tempfile::TempDir,
 }
 
 impl Postgres {
@@ -27,15 +27,15 @@ impl Postgres {
     /// Starts a server with the empty database `postgres`. Settings are `key=value`.
     pub fn start(settings: &[&str]) -> Postgres {
         let programs = programs();
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary folder");
         let user = rustix::process::geteuid().is_root().then(|| {
             let (user, group) = (id("-u"), id("-g"));
-            chown(folder.path(), Some(user), Some(group))
+            chown(directory.path(), Some(user), Some(group))
                 .expect("root can change a directory's owner");
             (user, group)
         });
         let port = free_port();
-        let data = folder.path().join("data");
+        let data = directory.path().join("data");
         let mut create = run_as(user, &programs.join("initdb"));
         create.args([
             "--auth=trust",
@@ -47,7 +47,7 @@ impl Postgres {
         let created = created.expect("initdb runs");
         assert!(created.status.success(), "{created:?}");
 
-        let log = File::create(folder.path().join("server.log")).expect("the folder is new");
+        let log = File::create(directory.path().join("server.log")).expect("the folder is new");
         let mut server = run_as(user, &programs.join("postgres"));
         server
             .arg("-D")
@@ -56,10 +56,10 @@ impl Postgres {
             .args(settings.iter().flat_map(|setting| ["-c", setting]))
             .stderr(log);
         let mut process = Process::start(&mut server).expect("postgres runs");
-        let ready = process.wait_until(PATIENCE, || {
-            let mut ask = run_as(user, &programs.join("pg_isready"));
-            let asked = ask.args(["-q", "-h", "127.0.0.1", "-p", &port.to_string()]);
-            asked.status().expect("pg_isready runs").success()
+        let ready = process.wait_until(TIMEOUT, || {
+            let mut pg_isready = run_as(user, &programs.join("pg_isready"));
+            let probe = pg_isready.args(["-q", "-h", "127.0.0.1", "-p", &port.to_string()]);
+            probe.status().expect("pg_isready runs").success()
         });
         ready.expect("PostgreSQL serves");
         Postgres {
@@ -67,7 +67,7 @@ impl Postgres {
             programs,
             user,
             process,
-            _folder: folder,
+            _directory: directory,
         }
     }
 
@@ -98,7 +98,7 @@ impl Postgres {
 impl Drop for Postgres {
     /// `SIGKILL` would leave its shared memory behind.
     fn drop(&mut self) {
-        self.process.interrupt(PATIENCE);
+        self.process.interrupt(TIMEOUT);
     }
 }
 
@@ -112,8 +112,8 @@ fn programs() -> PathBuf {
     newest.expect("a version is installed").join("bin")
 }
 
-fn id(which: &str) -> u32 {
-    let output = Command::new("id").args([which, "postgres"]).output();
+fn id(flag: &str) -> u32 {
+    let output = Command::new("id").args([flag, "postgres"]).output();
     let text = String::from_utf8(output.expect("id runs").stdout).expect("a number");
     text.trim().parse().expect("the package makes this user")
 }

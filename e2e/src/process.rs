@@ -36,25 +36,25 @@ impl Process {
     #[track_caller]
     pub fn wait_until(
         &mut self,
-        patience: Duration,
-        mut serves: impl FnMut() -> bool,
+        timeout: Duration,
+        mut is_ready: impl FnMut() -> bool,
     ) -> Result<(), String> {
         let poll = || {
-            if serves() {
+            if is_ready() {
                 return Some(Ok(()));
             }
             let status = self.0.try_wait().expect("it can be waited for")?;
             Some(Err(format!("the process exited with {status}")))
         };
-        let wait = Wait::up_to(patience).every_ms(POLL_INTERVAL_MS);
+        let wait = Wait::up_to(timeout).every_ms(POLL_INTERVAL_MS);
         wait.try_until_blocking("the process serves", poll)
             .map_err(|error| error.to_string())?
     }
 
     /// Waits until the process accepts connections on `port`.
     #[track_caller]
-    pub fn wait_until_it_listens(&mut self, port: u16, patience: Duration) -> Result<(), String> {
-        self.wait_until(patience, || {
+    pub fn wait_until_listening(&mut self, port: u16, timeout: Duration) -> Result<(), String> {
+        self.wait_until(timeout, || {
             TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok()
         })
     }
@@ -67,25 +67,25 @@ impl Process {
     }
 
     /// Sends SIGTERM and waits for the process to exit. Returns `None` on timeout.
-    pub fn stop(&mut self, patience: Duration) -> Option<ExitStatus> {
-        self.signal(Signal::TERM, patience)
+    pub fn stop(&mut self, timeout: Duration) -> Option<ExitStatus> {
+        self.signal(Signal::TERM, timeout)
     }
 
     /// Like [`Process::stop`], with SIGINT.
-    pub fn interrupt(&mut self, patience: Duration) -> Option<ExitStatus> {
-        self.signal(Signal::INT, patience)
+    pub fn interrupt(&mut self, timeout: Duration) -> Option<ExitStatus> {
+        self.signal(Signal::INT, timeout)
     }
 
-    fn signal(&mut self, signal: Signal, patience: Duration) -> Option<ExitStatus> {
+    fn signal(&mut self, signal: Signal, timeout: Duration) -> Option<ExitStatus> {
         let pid = rustix::process::Pid::from_child(&self.0);
         rustix::process::kill_process(pid, signal).expect("it is alive");
-        self.wait(patience)
+        self.wait(timeout)
     }
 
     /// Waits for the process to exit. Returns `None` on timeout.
-    pub fn wait(&mut self, patience: Duration) -> Option<ExitStatus> {
+    pub fn wait(&mut self, timeout: Duration) -> Option<ExitStatus> {
         let poll = || self.0.try_wait().expect("it can be waited for");
-        let wait = Wait::up_to(patience).every_ms(POLL_INTERVAL_MS);
+        let wait = Wait::up_to(timeout).every_ms(POLL_INTERVAL_MS);
         wait.try_until_blocking("the process ends", poll).ok()
     }
 }
@@ -100,13 +100,10 @@ impl Drop for Process {
 
 /// Keeps `command` from inheriting environment variables whose names start with one of the
 /// prefixes.
-pub(crate) fn forget(command: &mut Command, beginnings: &[&str]) {
+pub(crate) fn remove_env_vars(command: &mut Command, prefixes: &[&str]) {
     for (name, _) in std::env::vars_os() {
         let text = name.to_string_lossy();
-        if beginnings
-            .iter()
-            .any(|beginning| text.starts_with(beginning))
-        {
+        if prefixes.iter().any(|prefix| text.starts_with(prefix)) {
             command.env_remove(&name);
         }
     }

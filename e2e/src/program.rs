@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::LazyLock;
 
-use crate::process::forget;
+use crate::process::remove_env_vars;
 
 /// A program of this repository.
 #[derive(Clone, Copy, Debug)]
@@ -18,48 +18,48 @@ pub enum Program {
 impl Program {
     /// Returns the path of the built executable.
     pub fn path(self) -> PathBuf {
-        BUILT.join(match self {
+        PROGRAMS_DIR.join(match self {
             Program::Broker => "headwater-broker",
             Program::Cli => "headwater",
         })
     }
 }
 
-/// Returns cargo's target directory. [`BUILT`] is `<target>/<profile>` within it, or
+/// Returns cargo's target directory. [`PROGRAMS_DIR`] is `<target>/<profile>` within it, or
 /// `<target>/<triple>/<profile>` if a triple was specified.
-pub(crate) fn target_folder() -> PathBuf {
-    target_of(&BUILT)
+pub(crate) fn target_directory() -> PathBuf {
+    target_of(&PROGRAMS_DIR)
 }
 
 /// Returns the output directory of `cargo xtask dist`: `HEADWATER_E2E_DIST`, or the default.
-pub fn dist_folder() -> PathBuf {
+pub fn dist_directory() -> PathBuf {
     let given = std::env::var_os("HEADWATER_E2E_DIST").map(PathBuf::from);
-    given.unwrap_or_else(|| target_folder().join("dist"))
+    given.unwrap_or_else(|| target_directory().join("dist"))
 }
 
 fn target_of(profile: &Path) -> PathBuf {
-    let folder = profile.parent().expect("a profile is inside of a folder");
+    let directory = profile.parent().expect("a profile is inside of a folder");
     match std::env::var_os("CARGO_BUILD_TARGET") {
-        Some(triple) if folder.ends_with(&triple) => folder.join(".."),
-        _ => folder.to_owned(),
+        Some(triple) if directory.ends_with(&triple) => directory.join(".."),
+        _ => directory.to_owned(),
     }
 }
 
 /// The directory of the programs: `HEADWATER_PROGRAMS` if they are prebuilt, otherwise this test's
 /// profile directory after a build. The build is quick if nothing changed, and ensures that no
 /// stale program is tested.
-static BUILT: LazyLock<PathBuf> = LazyLock::new(|| {
-    if let Some(folder) = std::env::var_os("HEADWATER_PROGRAMS") {
-        return folder.into();
+static PROGRAMS_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
+    if let Some(directory) = std::env::var_os("HEADWATER_PROGRAMS") {
+        return directory.into();
     }
     // <target>/<profile>/deps/<test>, or <target>/<profile>/<program>
     let program = std::env::current_exe().expect("this program has a path");
-    let mut folder = program
+    let mut directory = program
         .parent()
         .expect("a program is in a folder")
         .to_owned();
-    if folder.ends_with("deps") {
-        folder.pop();
+    if directory.ends_with("deps") {
+        directory.pop();
     }
     let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     // Select the same packages as the workspace tests or the image build. A different selection
@@ -81,31 +81,31 @@ static BUILT: LazyLock<PathBuf> = LazyLock::new(|| {
     build
         .args(build_as)
         .args(["--quiet", "--locked", "--target-dir"])
-        .arg(target_of(&folder))
+        .arg(target_of(&directory))
         .current_dir(repository());
     // Remove the variables that cargo sets for the test. Build scripts that read them (such as
     // ring's) would otherwise rerun for the programs and again for the tests, rebuilding all their
     // dependents.
-    forget(&mut build, &["CARGO_PKG_", "CARGO_MANIFEST_"]);
+    remove_env_vars(&mut build, &["CARGO_PKG_", "CARGO_MANIFEST_"]);
     let status = build.status().expect("cargo runs");
     assert!(
         status.success(),
         "building the programs under test has failed"
     );
-    folder
+    directory
 });
 
 /// Runs `headwater` to completion against a broker, with an empty configuration.
 pub fn headwater(endpoint: &str, arguments: &[&str]) -> Output {
-    let nobody = tempfile::tempdir().expect("a temporary folder");
+    let empty_home = tempfile::tempdir().expect("a temporary folder");
     let endpoint = ["--endpoint", endpoint];
-    headwater_at_home(nobody.path(), &[&endpoint, arguments].concat())
+    headwater_with_home(empty_home.path(), &[&endpoint, arguments].concat())
 }
 
 /// Runs `headwater` to completion with only the configuration in `home`.
-pub fn headwater_at_home(home: &Path, arguments: &[&str]) -> Output {
+pub fn headwater_with_home(home: &Path, arguments: &[&str]) -> Output {
     let mut headwater = Command::new(Program::Cli.path());
-    forget(&mut headwater, &["HEADWATER_"]);
+    remove_env_vars(&mut headwater, &["HEADWATER_"]);
     headwater
         .args(arguments)
         .env("XDG_CONFIG_HOME", home)

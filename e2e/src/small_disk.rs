@@ -12,14 +12,14 @@ impl SmallDisk {
 
     /// Mounts the file system. Requires root; see [`crate::require_root`].
     pub fn mount() -> SmallDisk {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary folder");
         let mut mount = Command::new("mount");
         mount
             .args(["-t", "tmpfs", "-o", "size=64m", "headwater-e2e"])
-            .arg(folder.path());
+            .arg(directory.path());
         let mounted = mount.status().expect("mount runs");
         assert!(mounted.success(), "mounting a tmpfs has failed");
-        SmallDisk(folder)
+        SmallDisk(directory)
     }
 
     /// Returns the mount point.

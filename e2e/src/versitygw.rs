@@ -11,7 +11,7 @@ use crate::{Process, free_port};
 /// Install command. The binary is statically linked so that it can be the only file in an image.
 const INSTALL: &str = "CGO_ENABLED=0 go install github.com/versity/versitygw/cmd/versitygw@v1.8.0";
 /// Maximum time for the server to start listening.
-const PATIENCE: Duration = Duration::from_secs(30);
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// The bucket used by all tests. A bucket is a subdirectory of the server's root.
 pub const BUCKET: &str = "tier";
 /// An arbitrary region name for clients.
@@ -43,15 +43,15 @@ pub struct Versitygw {
     port: u16,
     root: Account,
     /// Holds objects, accounts and logs.
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
 }
 
 impl Versitygw {
     /// Returns the executable from `HEADWATER_VERSITYGW` or `PATH`. Panics if there is none.
     pub fn program() -> PathBuf {
         let given = std::env::var_os("HEADWATER_VERSITYGW").map(PathBuf::from);
-        let found = given.filter(|program| program.is_file());
-        found.or_else(|| find_in_path("versitygw")).unwrap_or_else(|| {
+        let observed = given.filter(|program| program.is_file());
+        observed.or_else(|| find_in_path("versitygw")).unwrap_or_else(|| {
             panic!("versitygw is neither in PATH nor in HEADWATER_VERSITYGW: install it with `{INSTALL}`")
         })
     }
@@ -63,18 +63,18 @@ impl Versitygw {
 
     /// Starts a server from the given executable.
     pub fn run(program: &Path) -> Versitygw {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary folder");
         for name in ["accounts", "data", "data/tier"] {
-            std::fs::create_dir(folder.path().join(name)).expect("a folder can be made");
+            std::fs::create_dir(directory.path().join(name)).expect("a folder can be made");
         }
         let (port, root) = (free_port(), Account::new("root"));
-        let process = spawn(program, port, &root, folder.path());
+        let process = spawn(program, port, &root, directory.path());
         let mut server = Versitygw {
             program: program.to_owned(),
             process,
             port,
             root,
-            folder,
+            directory,
         };
         server.wait_ready();
         server
@@ -115,12 +115,12 @@ impl Versitygw {
 
     /// Returns the directory that holds the bucket's objects.
     pub fn bucket(&self) -> PathBuf {
-        self.folder.path().join("data").join(BUCKET)
+        self.directory.path().join("data").join(BUCKET)
     }
 
     /// The operation of each request so far, such as `s3_PutObject`.
     pub fn requests(&self) -> Vec<String> {
-        let log = std::fs::read_to_string(self.folder.path().join(ACCESS_LOG));
+        let log = std::fs::read_to_string(self.directory.path().join(ACCESS_LOG));
         let log = log.expect("the server writes it");
         let words = log.lines().flat_map(str::split_whitespace);
         words
@@ -136,7 +136,7 @@ impl Versitygw {
 
     /// Restarts the server with the same directory and port.
     pub fn restart(&mut self) {
-        self.process = spawn(&self.program, self.port, &self.root, self.folder.path());
+        self.process = spawn(&self.program, self.port, &self.root, self.directory.path());
         self.wait_ready();
     }
 
@@ -152,14 +152,14 @@ impl Versitygw {
     }
 
     fn wait_ready(&mut self) {
-        let listens = self.process.wait_until_it_listens(self.port, PATIENCE);
-        if let Err(why) = listens {
-            panic!("versitygw: {why}\n{}", self.log());
+        let listens = self.process.wait_until_listening(self.port, START_TIMEOUT);
+        if let Err(error) = listens {
+            panic!("versitygw: {error}\n{}", self.log());
         }
     }
 
     fn log(&self) -> String {
-        std::fs::read_to_string(self.folder.path().join(LOG)).unwrap_or_default()
+        std::fs::read_to_string(self.directory.path().join(LOG)).unwrap_or_default()
     }
 }
 
@@ -174,11 +174,11 @@ impl Drop for Versitygw {
 const LOG: &str = "server.log";
 const ACCESS_LOG: &str = "requests.log";
 
-fn spawn(program: &Path, port: u16, root: &Account, folder: &Path) -> Process {
+fn spawn(program: &Path, port: u16, root: &Account, directory: &Path) -> Process {
     let log = File::options()
         .create(true)
         .append(true)
-        .open(folder.join(LOG))
+        .open(directory.join(LOG))
         .expect("the log can be written");
     let errors = log.try_clone().expect("a file can be shared");
     let mut command = Command::new(program);
@@ -187,11 +187,11 @@ fn spawn(program: &Path, port: u16, root: &Account, folder: &Path) -> Process {
         // Makes the deletion of an account take effect immediately.
         .arg("--iam-cache-disable")
         .arg("--iam-dir")
-        .arg(folder.join("accounts"))
+        .arg(directory.join("accounts"))
         .arg("--access-log")
-        .arg(folder.join(ACCESS_LOG))
+        .arg(directory.join(ACCESS_LOG))
         .arg("posix")
-        .arg(folder.join("data"))
+        .arg(directory.join("data"))
         .env("ROOT_ACCESS_KEY", &root.access)
         .env("ROOT_SECRET_KEY", &root.secret)
         .stdin(Stdio::null())

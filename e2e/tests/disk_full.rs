@@ -11,7 +11,7 @@ const FULL: &str = "STORAGE_FULL";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root"]
-async fn a_full_disk_refuses_loses_nothing_and_recovers() {
+async fn a_full_disk_rejects_loses_nothing_and_recovers() {
     require_root();
     let disk = SmallDisk::mount();
     let mut broker = Broker::start_with(BrokerOptions {
@@ -40,7 +40,10 @@ async fn a_full_disk_refuses_loses_nothing_and_recovers() {
     }
     let filled = fill(&client, 1_000).await;
     assert!(20 < filled, "only {filled} batches of 256 KiB until {FULL}");
-    assert_eq!(history.faults(&read_all(&client, "kept").await), [""; 0]);
+    assert_eq!(
+        history.violations(&read_all(&client, "kept").await),
+        [""; 0]
+    );
     Wait::seconds(10)
         .until(FULL, async || {
             observe(admin.health().await.unwrap().findings, |all| {
@@ -53,11 +56,14 @@ async fn a_full_disk_refuses_loses_nothing_and_recovers() {
     // which were flushed to the segments.
     broker.kill();
     broker.restart();
-    assert_eq!(history.faults(&read_all(&client, "kept").await), [""; 0]);
+    assert_eq!(
+        history.violations(&read_all(&client, "kept").await),
+        [""; 0]
+    );
     let filled = fill(&client, 1_000).await;
     assert!(filled < 20, "{filled} batches more");
-    let refused = append(&client, "kept", 0, value(64)).await;
-    assert_eq!(refused.unwrap_err(), FULL);
+    let rejected = append(&client, "kept", 0, value(64)).await;
+    assert_eq!(rejected.unwrap_err(), FULL);
 
     // Deleting records frees space.
     let end = admin.list_partitions("filler").await.unwrap()[0].high_watermark as u64;
@@ -65,7 +71,7 @@ async fn a_full_disk_refuses_loses_nothing_and_recovers() {
         .delete_records("filler", &[(0, Some(end))])
         .await
         .unwrap();
-    recovers(&client, "kept").await;
+    wait_until_writable(&client, "kept").await;
 
     // So does retention.
     fill(&client, 2_000).await;
@@ -78,7 +84,7 @@ async fn a_full_disk_refuses_loses_nothing_and_recovers() {
         .update_topic(filler, &["config.retention_bytes"], false)
         .await
         .unwrap();
-    recovers(&client, "kept").await;
+    wait_until_writable(&client, "kept").await;
 
     // So does deleting a topic.
     let mut filler = admin.get_topic("filler").await.unwrap();
@@ -89,16 +95,16 @@ async fn a_full_disk_refuses_loses_nothing_and_recovers() {
         .unwrap();
     fill(&client, 3_000).await;
     admin.delete_topic("filler", None).await.unwrap();
-    recovers(&client, "kept").await;
+    wait_until_writable(&client, "kept").await;
 
     let kept = read_all(&client, "kept").await;
-    let faults = history.faults(&kept);
-    assert_eq!(faults, [""; 0]);
+    let violations = history.violations(&kept);
+    assert_eq!(violations, [""; 0]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root"]
-async fn groups_commit_on_a_full_disk_until_their_part_of_the_reserve_is_used() {
+async fn groups_commit_on_a_full_disk_until_their_share_of_the_reserve_is_used() {
     require_root();
     let disk = SmallDisk::mount();
     let mut settings = SmallDisk::settings();
@@ -132,14 +138,14 @@ async fn groups_commit_on_a_full_disk_until_their_part_of_the_reserve_is_used() 
 
     fill(&client, 1_000).await;
     let mut commits = 0;
-    let refused = loop {
+    let rejected = loop {
         match commit(Position::Latest).await {
             Ok(()) => commits += 1,
             Err(reason) => break reason,
         }
         assert!(commits < 10_000, "commits are never rejected");
     };
-    assert_eq!(refused, FULL);
+    assert_eq!(rejected, FULL);
     assert!(20 < commits, "only {commits} commits until {FULL}");
     assert_eq!(
         append(&client, "read", 0, value(1)).await.unwrap_err(),
@@ -148,7 +154,7 @@ async fn groups_commit_on_a_full_disk_until_their_part_of_the_reserve_is_used() 
     assert_eq!(committed().await, 1);
 
     admin.delete_topic("filler", None).await.unwrap();
-    recovers(&client, "read").await;
+    wait_until_writable(&client, "read").await;
     commit(Position::Earliest).await.unwrap();
     assert_eq!(committed().await, 0);
 }
@@ -183,7 +189,7 @@ async fn fill(client: &Client, batches_max: u32) -> u32 {
 }
 
 /// Waits until the topic accepts appends again.
-async fn recovers(client: &Client, topic: &str) {
+async fn wait_until_writable(client: &Client, topic: &str) {
     let marker = || value(u32::MAX - next_number());
     Wait::seconds(30)
         .every_ms(100)

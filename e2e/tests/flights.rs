@@ -17,24 +17,24 @@ const PARTITIONS: usize = 6;
 const NOON: (&str, i64) = ("@2013-01-01T12:00-05:00", 1_357_059_600_000);
 
 #[test]
-fn a_day_of_flights_comes_back_as_it_went_in() {
-    there_and_back(&sample_day());
+fn a_day_of_flights_round_trips() {
+    round_trip(&sample_day());
 }
 
 #[test]
 #[ignore = "needs HEADWATER_FLIGHTS"]
-fn a_year_of_flights_comes_back_as_it_went_in() {
-    there_and_back(&all_flights());
+fn a_year_of_flights_round_trips() {
+    round_trip(&all_flights());
 }
 
-fn there_and_back(path: &Path) {
+fn round_trip(path: &Path) {
     let text = std::fs::read_to_string(path).unwrap();
     let source: Vec<Flight<'_>> = text.lines().enumerate().map(Flight::parse).collect();
-    let places: HashMap<&str, usize> = source
+    let line_numbers: HashMap<&str, usize> = source
         .iter()
-        .map(|flight| (flight.line, flight.place))
+        .map(|flight| (flight.line, flight.index))
         .collect();
-    assert_eq!(places.len(), source.len(), "lines must be unique");
+    assert_eq!(line_numbers.len(), source.len(), "lines must be unique");
     assert!(
         source.is_sorted_by_key(|flight| flight.timestamp_ms),
         "not sorted by time"
@@ -60,10 +60,10 @@ fn there_and_back(path: &Path) {
         source.len(),
         start.elapsed()
     );
-    same_lines(&all, source.iter());
+    assert_same_lines(&all, source.iter());
 
     // Each partition holds its records in source order, and each key is in exactly one partition.
-    let mut homes: HashMap<&str, usize> = HashMap::new();
+    let mut partition_by_key: HashMap<&str, usize> = HashMap::new();
     let mut first_pass = Vec::new();
     for partition in 0..PARTITIONS {
         let part = run(&[
@@ -74,17 +74,17 @@ fn there_and_back(path: &Path) {
             "-o",
             "ndjson",
         ]);
-        let found: Vec<usize> = part.lines().map(|line| places[line]).collect();
+        let found: Vec<usize> = part.lines().map(|line| line_numbers[line]).collect();
         assert!(
             found.is_sorted_by(|a, b| a < b),
             "partition {partition} is out of order"
         );
-        for place in &found {
-            let Some(key) = &source[*place].key else {
+        for index in &found {
+            let Some(key) = &source[*index].key else {
                 continue;
             };
-            let home = *homes.entry(key).or_insert(partition);
-            assert_eq!(home, partition, "{key} is in two partitions");
+            let key_partition = *partition_by_key.entry(key).or_insert(partition);
+            assert_eq!(key_partition, partition, "{key} is in two partitions");
         }
         assert!(!found.is_empty(), "partition {partition} is empty");
         first_pass.push(part);
@@ -114,12 +114,12 @@ fn there_and_back(path: &Path) {
     }
 
     let afternoon = run(&["consume", "flights", "--from", NOON.0, "-o", "ndjson"]);
-    same_lines(
+    assert_same_lines(
         &afternoon,
         source.iter().filter(|flight| NOON.1 <= flight.timestamp_ms),
     );
     let morning = run(&["consume", "flights", "--until", NOON.0, "-o", "ndjson"]);
-    same_lines(
+    assert_same_lines(
         &morning,
         source.iter().filter(|flight| flight.timestamp_ms < NOON.1),
     );
@@ -127,17 +127,17 @@ fn there_and_back(path: &Path) {
 
 /// A line of the file and its parsed fields.
 struct Flight<'a> {
-    place: usize,
+    index: usize,
     line: &'a str,
     key: Option<String>,
     timestamp_ms: i64,
 }
 
 impl Flight<'_> {
-    fn parse((place, line): (usize, &str)) -> Flight<'_> {
+    fn parse((index, line): (usize, &str)) -> Flight<'_> {
         let value: Value = serde_json::from_str(line).unwrap();
         Flight {
-            place,
+            index,
             line,
             key: value["key"].as_str().map(str::to_owned),
             timestamp_ms: value["timestamp_ms"].as_i64().unwrap(),
@@ -146,25 +146,25 @@ impl Flight<'_> {
 }
 
 /// Asserts that both hold the same lines, each once, in any order.
-fn same_lines<'a>(output: &str, expected: impl Iterator<Item = &'a Flight<'a>>) {
+fn assert_same_lines<'a>(output: &str, expected: impl Iterator<Item = &'a Flight<'a>>) {
     let expected: HashSet<&str> = expected.map(|flight| flight.line).collect();
     let found: HashSet<&str> = output.lines().collect();
     assert_eq!(output.lines().count(), found.len(), "some lines came twice");
     assert!(!expected.is_empty());
     let missing: Vec<_> = expected.difference(&found).take(3).collect();
-    let strange: Vec<_> = found.difference(&expected).take(3).collect();
+    let unexpected: Vec<_> = found.difference(&expected).take(3).collect();
     assert!(
-        missing.is_empty() && strange.is_empty(),
-        "missing {missing:#?}, unexpected {strange:#?}"
+        missing.is_empty() && unexpected.is_empty(),
+        "missing {missing:#?}, unexpected {unexpected:#?}"
     );
 }
 
 fn stdout(broker: &Broker, arguments: &[&str]) -> String {
     let output = headwater(&broker.endpoint(), arguments);
-    let talk = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(
         output.status.success(),
-        "headwater {arguments:?} has failed: {talk}"
+        "headwater {arguments:?} has failed: {stderr}"
     );
     String::from_utf8(output.stdout).unwrap()
 }

@@ -24,8 +24,8 @@ const GROUP: &str = "workers";
 const PARTITIONS: u32 = 12;
 
 /// Starts `headwater consume -g` with its output in a file.
-fn consumer(broker: &Broker, folder: &Path, number: usize) -> Process {
-    let output = File::create(folder.join(number.to_string())).unwrap();
+fn consumer(broker: &Broker, directory: &Path, number: usize) -> Process {
+    let output = File::create(directory.join(number.to_string())).unwrap();
     let mut command = Command::new(Program::Cli.path());
     command
         .args(["consume", TOPIC, "--group", GROUP, "--quiet"])
@@ -37,13 +37,13 @@ fn consumer(broker: &Broker, folder: &Path, number: usize) -> Process {
 }
 
 /// Returns the offsets that all consumers have read, by partition.
-fn read(folder: &Path) -> BTreeMap<u32, BTreeSet<u64>> {
+fn read(directory: &Path) -> BTreeMap<u32, BTreeSet<u64>> {
     let mut read: BTreeMap<u32, BTreeSet<u64>> = BTreeMap::new();
-    for file in std::fs::read_dir(folder).unwrap() {
+    for file in std::fs::read_dir(directory).unwrap() {
         let text = std::fs::read_to_string(file.unwrap().path()).unwrap();
         // A killed consumer may leave a partial line.
-        let whole = text.rsplit_once('\n').map_or("", |(whole, _)| whole);
-        for line in whole.lines() {
+        let complete = text.rsplit_once('\n').map_or("", |(complete, _)| complete);
+        for line in complete.lines() {
             let (partition, offset) = line.split_once(' ').unwrap();
             let offsets = read.entry(partition.parse().unwrap()).or_default();
             offsets.insert(offset.parse().unwrap());
@@ -88,7 +88,7 @@ async fn many_consumers_and_a_broker_that_are_killed_miss_nothing() {
 
 async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
     let mut rng = StdRng::seed_from_u64(seed());
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let mut broker = Broker::start();
     let client = broker.client().await;
     let admin = client.admin();
@@ -108,7 +108,7 @@ async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
     });
 
     let mut started = consumers;
-    let start = |broker: &Broker, number| consumer(broker, folder.path(), number);
+    let start = |broker: &Broker, number| consumer(broker, directory.path(), number);
     let mut running: Vec<Process> = (0..consumers)
         .map(|number| start(&broker, number))
         .collect();
@@ -126,9 +126,9 @@ async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
                 );
             }
         } else {
-            let one = rng.random_range(0..running.len());
-            running[one].kill();
-            running[one] = start(&broker, started);
+            let victim = rng.random_range(0..running.len());
+            running[victim].kill();
+            running[victim] = start(&broker, started);
             started += 1;
         }
     }
@@ -148,7 +148,7 @@ async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
         .map(|it| (it.partition, it.high_watermark))
         .collect();
     let skipped = || {
-        let read = read(folder.path());
+        let read = read(directory.path());
         let skipped = ends.iter().filter_map(|(partition, end)| {
             let offsets = read.get(&partition.unsigned_abs());
             let is_missing = |offset: &u64| !offsets.is_some_and(|read| read.contains(offset));
@@ -187,18 +187,18 @@ async fn join(client: &Client) -> GroupConsumer {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs time for a session timeout"]
-async fn only_partitions_that_move_stop_and_those_of_the_dead_go_on() {
-    let folder = tempfile::tempdir().unwrap();
+async fn only_reassigned_partitions_pause_and_those_of_a_dead_member_resume() {
+    let directory = tempfile::tempdir().unwrap();
     let broker = Broker::start();
     let client = broker.client().await;
     create(&client).await;
-    let mut stays = join(&client).await;
-    while stays.partitions().len() < PARTITIONS as usize {
-        stays.next_event().await.unwrap();
+    let mut survivor = join(&client).await;
+    while survivor.partitions().len() < PARTITIONS as usize {
+        survivor.next_event().await.unwrap();
     }
-    let mut dies = consumer(&broker, folder.path(), 0);
+    let mut victim = consumer(&broker, directory.path(), 0);
     let moved = loop {
-        if let GroupEvent::Revoked(partitions) = stays.next_event().await.unwrap() {
+        if let GroupEvent::Revoked(partitions) = survivor.next_event().await.unwrap() {
             break partitions;
         }
     };
@@ -210,24 +210,24 @@ async fn only_partitions_that_move_stop_and_those_of_the_dead_go_on() {
 
     let producer = client.producer(ProducerConfig::new()).unwrap();
     let died = {
-        let one = ProducerRecord::new(TOPIC, "x").partition(moved[0].partition);
+        let record = ProducerRecord::new(TOPIC, "x").partition(moved[0].partition);
         // The other member reads this record, which shows that it has taken over.
-        let stays = stays.next_event();
-        tokio::pin!(stays);
-        producer.send(one.clone()).await.unwrap().await.unwrap();
-        while read(folder.path()).is_empty() {
+        let survivor = survivor.next_event();
+        tokio::pin!(survivor);
+        producer.send(record.clone()).await.unwrap().await.unwrap();
+        while read(directory.path()).is_empty() {
             tokio::select! {
-                event = &mut stays => panic!("the survivor should get no event: {event:?}"),
+                event = &mut survivor => panic!("the survivor should get no event: {event:?}"),
                 () = tokio::time::sleep(Duration::from_millis(10)) => {}
             }
         }
-        dies.kill();
+        victim.kill();
         let died = Instant::now();
-        producer.send(one).await.unwrap().await.unwrap();
-        stays.await.unwrap();
+        producer.send(record).await.unwrap().await.unwrap();
+        survivor.await.unwrap();
         died
     };
-    stays.next_batch().await.unwrap();
+    survivor.next_batch().await.unwrap();
     let unread = died.elapsed();
     eprintln!("a reader dies: its partitions stay unread for {unread:?}");
     assert!(unread < Duration::from_secs(11), "session timeout and 1 s");
@@ -249,8 +249,8 @@ fn cpu_seconds(pid: u32) -> f64 {
 #[ignore = "needs time for 1,000 groups to join"]
 async fn many_groups_are_measured() {
     const GROUPS_PER_CONNECTION: usize = 50;
-    let asked = std::env::var("HEADWATER_GROUPS").ok();
-    let groups: usize = asked.map_or(1_000, |groups| groups.parse().expect("a number"));
+    let requested = std::env::var("HEADWATER_GROUPS").ok();
+    let groups: usize = requested.map_or(1_000, |groups| groups.parse().expect("a number"));
     let mut broker = Broker::start();
     let client = broker.client().await;
     create(&client).await;

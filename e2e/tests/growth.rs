@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use headwater_e2e::kubernetes::{expect_intact, produce};
 use headwater_e2e::{
-    Broker, BrokerOptions, Load, free_port, headwater, headwater_at_home, read_all,
+    Broker, BrokerOptions, Load, free_port, headwater, headwater_with_home, read_all,
 };
 use headwater_wait::Wait;
 
@@ -20,8 +20,8 @@ fn run(broker: &Broker, command: &str) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs three broker processes, and is slow"]
 async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_broker() {
-    let folder = tempfile::tempdir().unwrap();
-    let [data, tier, secret] = ["data", "tier", "secret"].map(|name| folder.path().join(name));
+    let directory = tempfile::tempdir().unwrap();
+    let [data, tier, secret] = ["data", "tier", "secret"].map(|name| directory.path().join(name));
     let quickstart = [
         "quickstart",
         "--once",
@@ -31,11 +31,11 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
         data.to_str().unwrap(),
     ];
     assert!(
-        headwater_at_home(folder.path(), &quickstart)
+        headwater_with_home(directory.path(), &quickstart)
             .status
             .success()
     );
-    let mut alone = Broker::start_with(BrokerOptions {
+    let mut single = Broker::start_with(BrokerOptions {
         data_dir: Some(data.clone()),
         settings: [
             "tier.url=fs:",
@@ -47,8 +47,8 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
         .into(),
         ..BrokerOptions::default()
     });
-    run(&alone, "topic create tiered --partitions 2");
-    let client = alone.client().await;
+    run(&single, "topic create tiered --partitions 2");
+    let client = single.client().await;
     let mut history = produce(&client, "tiered", PARTITIONS, 20_000).await;
     WAIT.until("local copies are deleted", async || {
         let status = client.admin().tier_status(&["tiered"]).await.unwrap();
@@ -58,7 +58,7 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
             .all(|partition| partition.local_start_offset > 0)
     })
     .await;
-    assert!(alone.stop().success());
+    assert!(single.stop().success());
 
     // A single restart gives it the secret and a tier that all brokers can reach.
     std::fs::rename(data.join("tier"), &tier).unwrap();
@@ -78,7 +78,7 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
         })
     };
     let mut first = start(0);
-    let load = Load::start_gently(
+    let load = Load::start_throttled(
         &first.client().await,
         "tiered",
         PARTITIONS,

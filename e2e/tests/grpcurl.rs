@@ -57,13 +57,13 @@ fn grpcurl_works_by_reflection_alone() {
     assert_eq!(fetched["partitions"][0]["records"][0]["value"], HELLO);
 
     let unknown = json!({"topic": "nowhere", "records": [{"value": HELLO}]});
-    let refused = grpcurl(
+    let rejected = grpcurl(
         &broker,
         Some(&unknown),
         "headwater.v1.ProducerService/Produce",
     );
-    let message = String::from_utf8_lossy(&refused.stderr).into_owned();
-    assert!(!refused.status.success());
+    let message = String::from_utf8_lossy(&rejected.stderr).into_owned();
+    assert!(!rejected.status.success());
     assert!(
         message.contains("NotFound") && message.contains("nowhere"),
         "{message}"
@@ -89,27 +89,27 @@ message Service { string name = 1; }
 fn older_clients_find_the_services_too() {
     require(&[Tool::Grpcurl]);
     let broker = Broker::start();
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::write(folder.path().join("v1alpha.proto"), V1ALPHA).unwrap();
-    let answer = Command::new("grpcurl")
+    let directory = tempfile::tempdir().unwrap();
+    std::fs::write(directory.path().join("v1alpha.proto"), V1ALPHA).unwrap();
+    let response = Command::new("grpcurl")
         .args(["-plaintext", "-proto", "v1alpha.proto", "-import-path"])
-        .arg(folder.path())
+        .arg(directory.path())
         .args(["-d", r#"{"list_services": "*"}"#, &broker.endpoint()])
         .arg("grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo")
         .output()
         .unwrap();
     assert!(
-        text(&answer).contains("headwater.v1.ProducerService"),
-        "{answer:?}"
+        text(&response).contains("headwater.v1.ProducerService"),
+        "{response:?}"
     );
 }
 
 fn call(broker: &Broker, method: &str, request: &Value) -> Value {
-    let answer = text(&grpcurl(broker, Some(request), method));
-    serde_json::from_str(&answer).unwrap_or_else(|error| panic!("{error}: {answer}"))
+    let response = text(&grpcurl(broker, Some(request), method));
+    serde_json::from_str(&response).unwrap_or_else(|error| panic!("{error}: {response}"))
 }
 
-fn grpcurl(broker: &Broker, request: Option<&Value>, words: &str) -> Output {
+fn grpcurl(broker: &Broker, request: Option<&Value>, args: &str) -> Output {
     let mut grpcurl = Command::new("grpcurl");
     grpcurl.args(["-plaintext", "-max-time", "30"]);
     if let Some(request) = request {
@@ -117,13 +117,13 @@ fn grpcurl(broker: &Broker, request: Option<&Value>, words: &str) -> Output {
     }
     grpcurl
         .arg(broker.endpoint())
-        .args(words.split(' '))
+        .args(args.split(' '))
         .output()
         .unwrap()
 }
 
 fn text(output: &Output) -> String {
-    let talk = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "grpcurl has failed: {talk}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "grpcurl has failed: {stderr}");
     String::from_utf8(output.stdout.clone()).unwrap()
 }

@@ -11,11 +11,11 @@ use headwater_e2e::{Broker, BrokerOptions};
 
 /// The broker's connection limit, and the number of connections attempted.
 const ALLOWED: usize = 4_000;
-const TRIED: usize = 5_000;
+const ATTEMPTED: usize = 5_000;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs thousands of open files, and is slow"]
-async fn idle_connections_are_bounded_and_do_not_stop_those_who_work() {
+async fn idle_connections_are_limited_and_do_not_block_active_clients() {
     let settings = vec![format!("limits.connections_max={ALLOWED}")];
     let broker = Broker::start_with(BrokerOptions {
         settings,
@@ -31,14 +31,19 @@ async fn idle_connections_are_bounded_and_do_not_stop_those_who_work() {
 
     let before = broker.resident_bytes();
     let (mut holder, open) = hold(&broker);
-    let each = (broker.resident_bytes() - before) / open as u64;
-    eprintln!("{open} of {TRIED} idle connections stayed open, {each} bytes of memory each");
+    let bytes_per_connection = (broker.resident_bytes() - before) / open as u64;
+    eprintln!(
+        "{open} of {ATTEMPTED} idle connections stayed open, {bytes_per_connection} bytes of memory each"
+    );
     // The client's own connections count too.
     assert!(
         (ALLOWED - 10..=ALLOWED).contains(&open),
         "{open} connections stayed open"
     );
-    assert!(each < 64 << 10, "{each} bytes for each idle connection");
+    assert!(
+        bytes_per_connection < 64 << 10,
+        "{bytes_per_connection} bytes for each idle connection"
+    );
     append(&client, 1).await;
 
     drop(holder.stdin.take());
@@ -62,7 +67,7 @@ async fn append(client: &Client, expected_offset: u64) {
 /// Starts the process that holds the connections, and returns how many stayed open.
 fn hold(broker: &Broker) -> (Child, usize) {
     let mut holder = Command::new(env!("CARGO_BIN_EXE_hold-connections"))
-        .args([&broker.endpoint(), &TRIED.to_string()])
+        .args([&broker.endpoint(), &ATTEMPTED.to_string()])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .spawn()

@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use headwater_e2e::{Tool, dist_folder, repository, require, require_root};
+use headwater_e2e::{Tool, dist_directory, repository, require, require_root};
 
 /// Arguments of the quickstart.
 const QUICKSTART: [&str; 4] = ["quickstart", "--once", "--listen", "127.0.0.1:0"];
@@ -24,20 +24,25 @@ fn run(command: &mut Command) -> String {
 }
 
 /// Returns the only file with this suffix that `cargo xtask dist` produced.
-fn packed(ending: &str) -> PathBuf {
-    let folder = dist_folder();
-    let files = std::fs::read_dir(&folder).expect("there are no packages: run `cargo xtask dist`, or set HEADWATER_E2E_DIST to their directory");
+fn artifact(suffix: &str) -> PathBuf {
+    let directory = dist_directory();
+    let files = std::fs::read_dir(&directory).expect("there are no packages: run `cargo xtask dist`, or set HEADWATER_E2E_DIST to their directory");
     let mut files = files
         .map(|file| file.unwrap().path())
-        .filter(|path| path.to_str().unwrap().ends_with(ending));
+        .filter(|path| path.to_str().unwrap().ends_with(suffix));
     let found = files.next().expect("a file with this suffix");
-    assert_eq!(files.next(), None, "two versions in {}", folder.display());
+    assert_eq!(
+        files.next(),
+        None,
+        "two versions in {}",
+        directory.display()
+    );
     found
 }
 
 /// Runs the quickstart in a chroot that holds only the installed files and the kernel's random
 /// devices.
-fn quickstart_within(root: &Path) {
+fn quickstart_in_chroot(root: &Path) {
     std::fs::create_dir(root.join("dev")).unwrap();
     for (name, minor) in [("random", "8"), ("urandom", "9")] {
         let mut device = Command::new("mknod");
@@ -55,10 +60,10 @@ fn quickstart_within(root: &Path) {
 
 #[test]
 #[ignore = "needs `cargo xtask dist`"]
-fn the_checksums_hold() {
+fn the_checksums_match() {
     let mut command = Command::new("sha256sum");
-    command.arg("--check").arg(packed("SHA256SUMS"));
-    run(command.current_dir(dist_folder()));
+    command.arg("--check").arg(artifact("SHA256SUMS"));
+    run(command.current_dir(dist_directory()));
 }
 
 #[test]
@@ -67,18 +72,18 @@ fn the_tarball_runs_in_an_empty_root() {
     require_root();
     let root = tempfile::tempdir().unwrap();
     let mut command = Command::new("tar");
-    command.arg("-xzf").arg(packed(".tar.gz"));
+    command.arg("-xzf").arg(artifact(".tar.gz"));
     command
         .arg("--strip-components=1")
         .arg("-C")
         .arg(root.path());
     run(&mut command);
-    quickstart_within(root.path());
+    quickstart_in_chroot(root.path());
 }
 
 #[test]
 #[ignore = "needs root, dpkg, systemd-analyze and `cargo xtask dist`"]
-fn the_debian_package_is_installed_runs_and_has_a_sound_unit() {
+fn the_debian_package_installs_runs_and_has_a_valid_unit() {
     require_root();
     require(&[Tool::Dpkg, Tool::SystemdAnalyze]);
     let root = tempfile::tempdir().unwrap();
@@ -91,8 +96,8 @@ fn the_debian_package_is_installed_runs_and_has_a_sound_unit() {
         command.arg("--root").arg(root.path());
         run(command.arg("--force-script-chrootless").args(arguments))
     };
-    dpkg(&["--install".as_ref(), packed(".deb").as_os_str()]);
-    quickstart_within(root.path());
+    dpkg(&["--install".as_ref(), artifact(".deb").as_os_str()]);
+    quickstart_in_chroot(root.path());
     let mut verify = Command::new("systemd-analyze");
     verify.args(["verify", "--man=no", "--recursive-errors=no"]);
     let path = root.path().join("usr/bin");
@@ -103,19 +108,19 @@ fn the_debian_package_is_installed_runs_and_has_a_sound_unit() {
     let text = std::fs::read_to_string(&unit).unwrap();
     let named = text.replace("ExecStart=", &format!("ExecStart={}/", path.display()));
     std::fs::write(&unit, named).unwrap();
-    let complaints = run(verify.arg(&unit));
-    assert_eq!(complaints, "");
-    let mine = "data_dir: /srv/mine\n";
+    let warnings = run(verify.arg(&unit));
+    assert_eq!(warnings, "");
+    let custom = "data_dir: /srv/mine\n";
     let configuration = root.path().join("etc/headwater/broker.yaml");
-    std::fs::write(&configuration, mine).unwrap();
+    std::fs::write(&configuration, custom).unwrap();
     dpkg(&["--remove".as_ref(), "headwater".as_ref()]);
     assert!(!path.join("headwater").exists());
-    assert_eq!(std::fs::read_to_string(configuration).unwrap(), mine);
+    assert_eq!(std::fs::read_to_string(configuration).unwrap(), custom);
 }
 
 /// Removes the fingerprints of workspace crates. Cargo treats a git checkout as immutable, so in a
 /// shared target directory it would reuse crates built from another commit.
-fn forget_our_crates() {
+fn remove_workspace_fingerprints() {
     let Some(target) = std::env::var_os("CARGO_TARGET_DIR") else {
         return;
     };
@@ -136,7 +141,7 @@ fn forget_our_crates() {
 #[ignore = "needs git"]
 fn cargo_installs_it_from_the_repository() {
     require(&[Tool::Git]);
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     let url = format!("file://{}", repository().display());
     command.args(["install", "--locked", "--git", &url, "headwater-cli"]);
@@ -152,24 +157,24 @@ fn cargo_installs_it_from_the_repository() {
             command.env_remove(&name);
         }
     }
-    forget_our_crates();
-    run(command.arg("--root").arg(folder.path()));
-    let mut headwater = Command::new(folder.path().join("bin/headwater"));
-    let text = run(headwater.args(QUICKSTART).current_dir(folder.path()));
+    remove_workspace_fingerprints();
+    run(command.arg("--root").arg(directory.path()));
+    let mut headwater = Command::new(directory.path().join("bin/headwater"));
+    let text = run(headwater.args(QUICKSTART).current_dir(directory.path()));
     assert!(text.contains("842 of 842 flights"), "{text}");
 
     // Commands that this build omits explain how to install the full one.
     let bucket = "s3://bucket?region=r&endpoint=http://127.0.0.1:1";
-    let lacking: [&[&str]; 3] = [
+    let omitted: [&[&str]; 3] = [
         &["k8s", "status", "-A"],
         &["context", "import", "demo", "-n", "shop"],
         &["restore", "--from", bucket, "--data-dir", "new"],
     ];
-    for arguments in lacking {
-        let mut headwater = Command::new(folder.path().join("bin/headwater"));
+    for arguments in omitted {
+        let mut headwater = Command::new(directory.path().join("bin/headwater"));
         let output = headwater
             .args(arguments)
-            .current_dir(folder.path())
+            .current_dir(directory.path())
             .output();
         let output = output.unwrap();
         let text = String::from_utf8_lossy(&output.stderr);

@@ -26,7 +26,7 @@ async fn many_kills_under_load_lose_and_duplicate_nothing() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs time for 20 broker restarts under load"]
-async fn kills_lose_nothing_in_class_replicated_either() {
+async fn kills_lose_nothing_with_replicated_durability() {
     kill_under_load(20, Durability::Replicated).await;
 }
 
@@ -57,7 +57,7 @@ async fn kill_under_load(kills: u32, durability: Durability) {
     let history = load.finish().await;
 
     let read = read_all(&client, "killed").await;
-    let faults = history.faults(&read);
+    let violations = history.violations(&read);
     restarts.sort();
     eprintln!(
         "{kills} kills: {} records acked, {} of unknown outcome, {} read; restarts took {:?} \
@@ -69,10 +69,10 @@ async fn kill_under_load(kills: u32, durability: Durability) {
         restarts[restarts.len() - 1],
     );
     assert!(
-        faults.is_empty(),
+        violations.is_empty(),
         "{} faults, the first: {:#?}",
-        faults.len(),
-        &faults[..faults.len().min(10)]
+        violations.len(),
+        &violations[..violations.len().min(10)]
     );
     assert!(1_000 < history.acked_count(), "there was hardly any load");
     assert_eq!(

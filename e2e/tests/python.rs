@@ -30,8 +30,8 @@ async fn fill(client: &Client) {
     let created = admin.create_topic(TOPIC, 1, config, false);
     created.await.unwrap();
     let large = ProducerConfig::new().batch_bytes_max(7 * MIB);
-    let packed = large.clone().compression(Compression::Zstd);
-    for (config, numbers) in [(large, 0..RECORDS / 2), (packed, RECORDS / 2..RECORDS)] {
+    let compressed = large.clone().compression(Compression::Zstd);
+    for (config, numbers) in [(large, 0..RECORDS / 2), (compressed, RECORDS / 2..RECORDS)] {
         let producer = client.producer(config).unwrap();
         let mut deliveries = Vec::new();
         for number in numbers {
@@ -43,15 +43,15 @@ async fn fill(client: &Client) {
 }
 
 /// Runs Python with grpcio-tools and returns its stdout.
-fn python(folder: &Path, words: &[&str]) -> String {
+fn python(directory: &Path, args: &[&str]) -> String {
     let output = Command::new("python3")
-        .args(words)
-        .env("PYTHONPATH", folder)
+        .args(args)
+        .env("PYTHONPATH", directory)
         .current_dir(repository())
         .output()
         .unwrap();
-    let talk = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{words:?}: {talk}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{args:?}: {stderr}");
     String::from_utf8(output.stdout).unwrap()
 }
 
@@ -59,14 +59,14 @@ fn python(folder: &Path, words: &[&str]) -> String {
 #[ignore = "needs python3 with grpcio-tools"]
 async fn a_stock_client_reads_a_topic_of_twenty_mebibytes() {
     require(&[Tool::GrpcioTools]);
-    let made = tempfile::tempdir().unwrap();
-    let into = |option: &str| format!("--{option}={}", made.path().display());
-    let (messages, services) = (into("python_out"), into("grpc_python_out"));
-    let mut words = vec!["-m", "grpc_tools.protoc", "-Iproto", &messages, &services];
+    let generated = tempfile::tempdir().unwrap();
+    let output_flag = |option: &str| format!("--{option}={}", generated.path().display());
+    let (messages, services) = (output_flag("python_out"), output_flag("grpc_python_out"));
+    let mut args = vec!["-m", "grpc_tools.protoc", "-Iproto", &messages, &services];
     let contract = ["consumer_service", "group_service", "types"];
     let contract = contract.map(|name| format!("proto/headwater/v1/{name}.proto"));
-    words.extend(contract.iter().map(String::as_str));
-    python(made.path(), &words);
+    args.extend(contract.iter().map(String::as_str));
+    python(generated.path(), &args);
 
     let broker = Broker::start();
     fill(&broker.client().await).await;
@@ -77,5 +77,5 @@ async fn a_stock_client_reads_a_topic_of_twenty_mebibytes() {
     let all = format!("{RECORDS} {:x}", digest.finalize());
     let read = ["clients/python/read_topic.py", &broker.endpoint(), TOPIC];
     let expected = format!("fetch {all}\nsubscribe {all}\n");
-    assert_eq!(python(made.path(), &read), expected);
+    assert_eq!(python(generated.path(), &read), expected);
 }

@@ -167,7 +167,7 @@ pub(crate) fn until_it_serves(
     log: &Path,
     port: u16,
 ) -> Result<()> {
-    if let Err(why) = process.wait_until_it_listens(port, PATIENCE) {
+    if let Err(why) = process.wait_until_listening(port, PATIENCE) {
         let log = fs::read_to_string(log).unwrap_or_default();
         say(format_args!("{command:?} is not serving: {why}\n{log}"));
         bail!("{} is not serving", name(command));

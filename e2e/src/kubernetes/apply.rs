@@ -12,7 +12,7 @@ const FIELD_MANAGER: &str = "e2e";
 
 /// The API server's rejection of a resource.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Refusal {
+pub struct Rejection {
     /// HTTP status.
     pub code: u16,
     pub message: String,
@@ -24,7 +24,7 @@ impl Kubernetes {
     ///
     /// # Errors
     /// Fails if the API server rejects a document.
-    pub async fn apply(&self, namespace: &str, yaml: &str) -> Result<(), Refusal> {
+    pub async fn apply(&self, namespace: &str, yaml: &str) -> Result<(), Rejection> {
         for document in serde_yaml::Deserializer::from_str(yaml) {
             let document = Value::deserialize(document).expect("a test's own YAML can be read");
             self.apply_one(namespace, &document).await?;
@@ -32,7 +32,7 @@ impl Kubernetes {
         Ok(())
     }
 
-    async fn apply_one(&self, namespace: &str, document: &Value) -> Result<(), Refusal> {
+    async fn apply_one(&self, namespace: &str, document: &Value) -> Result<(), Rejection> {
         let types: TypeMeta = serde_json::from_value(document.clone()).expect("it has a kind");
         let kind = GroupVersionKind::try_from(&types).expect("its apiVersion can be read");
         let resource = ApiResource::from_gvk(&kind);
@@ -44,11 +44,11 @@ impl Kubernetes {
         let params = PatchParams::apply(FIELD_MANAGER).validation_strict();
         let patch = Patch::Apply(document);
         match self
-            .ask(async || api.patch(name, &params, &patch).await)
+            .with_retries(async || api.patch(name, &params, &patch).await)
             .await
         {
             Ok(_) => Ok(()),
-            Err(kube::Error::Api(status)) => Err(Refusal {
+            Err(kube::Error::Api(status)) => Err(Rejection {
                 code: status.code,
                 message: status.message.clone(),
             }),
@@ -60,7 +60,7 @@ impl Kubernetes {
     pub async fn patch<K: Object>(&self, namespace: &str, name: &str, patch: Value) {
         let (api, params) = (self.api::<K>(namespace), PatchParams::default());
         let patch = Patch::Merge(patch);
-        let patched = self.ask(async || api.patch(name, &params, &patch).await);
+        let patched = self.with_retries(async || api.patch(name, &params, &patch).await);
         if let Err(error) = patched.await {
             panic!("patching {name}: {error}");
         }
@@ -75,7 +75,10 @@ impl Kubernetes {
     /// Like `delete`, with parameters such as a zero grace period.
     pub async fn delete_with<K: Object>(&self, namespace: &str, name: &str, params: &DeleteParams) {
         let api = self.api::<K>(namespace);
-        match self.ask(async || api.delete(name, params).await).await {
+        match self
+            .with_retries(async || api.delete(name, params).await)
+            .await
+        {
             Ok(_) => {}
             Err(kube::Error::Api(status)) if status.code == 404 => {}
             Err(error) => panic!("deleting {name}: {error}"),
@@ -85,14 +88,14 @@ impl Kubernetes {
     /// Gets a resource. Panics if it does not exist.
     pub async fn get<K: Object>(&self, namespace: &str, name: &str) -> K {
         let api = self.api::<K>(namespace);
-        let found = self.ask(async || api.get(name).await).await;
+        let found = self.with_retries(async || api.get(name).await).await;
         found.unwrap_or_else(|error| panic!("getting {name}: {error}"))
     }
 
     /// Gets a resource if it exists.
     pub async fn find<K: Object>(&self, namespace: &str, name: &str) -> Option<K> {
         let api = self.api::<K>(namespace);
-        let found = self.ask(async || api.get_opt(name).await).await;
+        let found = self.with_retries(async || api.get_opt(name).await).await;
         found.unwrap_or_else(|error| panic!("getting {name}: {error}"))
     }
 }

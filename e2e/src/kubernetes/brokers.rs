@@ -14,14 +14,14 @@ pub fn uid<K: Object>(object: &K) -> String {
 
 impl Kubernetes {
     /// Lists the pods or claims of a Cluster, ordered by name.
-    pub async fn of_cluster<K: Object>(&self, cluster: &str) -> Vec<K> {
+    pub async fn list_for_cluster<K: Object>(&self, cluster: &str) -> Vec<K> {
         let labels =
             format!("app.kubernetes.io/component=broker,app.kubernetes.io/instance={cluster}");
         let (api, params) = (
             self.api::<K>(NAMESPACE),
             ListParams::default().labels(&labels),
         );
-        let listed = self.ask(async || api.list(&params).await).await;
+        let listed = self.with_retries(async || api.list(&params).await).await;
         listed.expect("they can be listed").items
     }
 
@@ -32,11 +32,16 @@ impl Kubernetes {
 
     /// Waits until the first broker's pod has been replaced (its UID differs from `uid`) and is
     /// ready.
-    pub async fn replaced(&self, cluster: &str, uid: &str) -> Pod {
-        let other = |pod: &Pod| pod.uid().as_deref() != Some(uid) && is_ready(pod);
-        let what = format!("has a UID other than {uid} and is ready");
-        self.await_condition(NAMESPACE, &format!("{cluster}-0"), &what, other)
-            .await
+    pub async fn await_replaced(&self, cluster: &str, uid: &str) -> Pod {
+        let is_replacement = |pod: &Pod| pod.uid().as_deref() != Some(uid) && is_ready(pod);
+        let description = format!("has a UID other than {uid} and is ready");
+        self.await_condition(
+            NAMESPACE,
+            &format!("{cluster}-0"),
+            &description,
+            is_replacement,
+        )
+        .await
     }
 
     /// Returns the entries of the cluster's Secret as text.

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::commands::{headwater, helm, run};
 use super::settings::content_tag;
-use super::{Kubernetes, NAMESPACE, Ran};
+use super::{CommandOutput, Kubernetes, NAMESPACE};
 use crate::program::repository;
 
 const RELEASE: &str = "headwater";
@@ -33,7 +33,7 @@ impl Kubernetes {
 
     /// Creates an empty namespace, removing anything left by an earlier run.
     pub(super) async fn fresh_namespace(&self) {
-        if self.is_namespace(NAMESPACE).await {
+        if self.namespace_exists(NAMESPACE).await {
             helm(&[
                 "uninstall",
                 RELEASE,
@@ -61,7 +61,7 @@ impl Kubernetes {
     }
 
     /// Installs or upgrades the chart with additional Helm arguments.
-    pub fn upgrade(&self, arguments: &[&str]) -> Ran {
+    pub fn upgrade(&self, arguments: &[&str]) -> CommandOutput {
         Kubernetes::upgrade_to(repository(), &self.settings.tag, arguments)
     }
 
@@ -76,7 +76,7 @@ impl Kubernetes {
         self.load_image(&self.settings.archive);
     }
 
-    fn upgrade_to(checkout: &Path, tag: &str, arguments: &[&str]) -> Ran {
+    fn upgrade_to(checkout: &Path, tag: &str, arguments: &[&str]) -> CommandOutput {
         let chart = checkout.join("charts/headwater");
         let chart = chart.to_str().expect("the clone's path is text");
         let tag = format!("image.tag={tag}");

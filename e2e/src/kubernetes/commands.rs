@@ -3,23 +3,23 @@
 use std::path::Path;
 use std::process::{Command, Output};
 
-use crate::headwater_at_home;
+use crate::headwater_with_home;
 
 /// The result of a finished command.
 #[derive(Debug)]
-pub struct Ran {
-    what: String,
+pub struct CommandOutput {
+    command_line: String,
     output: Output,
 }
 
-impl Ran {
+impl CommandOutput {
     /// Asserts that the command succeeded and returns its stdout.
     #[track_caller]
     pub fn text(self) -> String {
         assert!(
             self.output.status.success(),
             "{} has failed:\n{}{}",
-            self.what,
+            self.command_line,
             self.stdout(),
             self.stderr()
         );
@@ -28,11 +28,11 @@ impl Ran {
 
     /// Asserts that the command failed and returns its stderr.
     #[track_caller]
-    pub fn refusal(self) -> String {
+    pub fn rejection(self) -> String {
         assert!(
             !self.output.status.success(),
             "{} should have failed:\n{}",
-            self.what,
+            self.command_line,
             self.stdout()
         );
         self.stderr()
@@ -52,26 +52,32 @@ impl Ran {
 }
 
 /// Runs `kubectl`.
-pub fn kubectl(arguments: &[&str]) -> Ran {
+pub fn kubectl(arguments: &[&str]) -> CommandOutput {
     run(Command::new("kubectl").args(arguments))
 }
 
 /// Runs `helm`.
-pub fn helm(arguments: &[&str]) -> Ran {
+pub fn helm(arguments: &[&str]) -> CommandOutput {
     run(Command::new("helm").args(arguments))
 }
 
 /// Runs `headwater` with `home` as its configuration directory.
-pub fn headwater(home: &Path, arguments: &[&str]) -> Ran {
-    let output = tokio::task::block_in_place(|| headwater_at_home(home, arguments));
-    let what = format!("headwater {}", arguments.join(" "));
-    Ran { what, output }
+pub fn headwater(home: &Path, arguments: &[&str]) -> CommandOutput {
+    let output = tokio::task::block_in_place(|| headwater_with_home(home, arguments));
+    let description = format!("headwater {}", arguments.join(" "));
+    CommandOutput {
+        command_line: description,
+        output,
+    }
 }
 
 /// Runs a command to completion without blocking the runtime's other tasks.
-pub(super) fn run(command: &mut Command) -> Ran {
-    let what = format!("{command:?}");
+pub(super) fn run(command: &mut Command) -> CommandOutput {
+    let description = format!("{command:?}");
     let output = tokio::task::block_in_place(|| command.output());
-    let output = output.unwrap_or_else(|error| panic!("{what} cannot be run: {error}"));
-    Ran { what, output }
+    let output = output.unwrap_or_else(|error| panic!("{description} cannot be run: {error}"));
+    CommandOutput {
+        command_line: description,
+        output,
+    }
 }

@@ -18,7 +18,7 @@ impl Kubernetes {
             format!("involvedObject.kind={kind},involvedObject.name={name},reason={reason}");
         let params = ListParams::default().fields(&fields);
         let api = self.api::<Event>(namespace);
-        let events = self.ask(async || api.list(&params).await).await;
+        let events = self.with_retries(async || api.list(&params).await).await;
         let events = events.expect("events can be listed").items;
         events
             .into_iter()
@@ -33,8 +33,8 @@ impl Kubernetes {
         name: &str,
         reason: &str,
     ) -> String {
-        let what = format!("event {reason} about {} {name}", K::kind(&()));
-        let look = async || self.events::<K>(namespace, name, reason).await.pop();
-        self.eventually(&what, look).await
+        let description = format!("event {reason} about {} {name}", K::kind(&()));
+        let check = async || self.events::<K>(namespace, name, reason).await.pop();
+        self.eventually(&description, check).await
     }
 }

@@ -14,7 +14,7 @@ use crate::Program;
 use crate::free_port;
 
 /// Maximum time for a forwarding process to start listening.
-const PATIENCE: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A port-forwarding process. Killed on drop.
 pub struct Forward {
@@ -59,22 +59,22 @@ impl Kubernetes {
 impl Forward {
     async fn start(mut command: Command, port: u16) -> Forward {
         let log = NamedTempFile::new().expect("a temporary file");
-        let to = |file: &File| Stdio::from(file.try_clone().expect("a file can be shared"));
+        let stdio = |file: &File| Stdio::from(file.try_clone().expect("a file can be shared"));
         let program = command
             .stdin(Stdio::null())
-            .stdout(to(log.as_file()))
-            .stderr(to(log.as_file()))
+            .stdout(stdio(log.as_file()))
+            .stderr(stdio(log.as_file()))
             .spawn()
             .unwrap_or_else(|error| panic!("{command:?} cannot be run: {error}"));
         let mut forward = Forward { program, port, log };
-        Wait::up_to(PATIENCE)
+        Wait::up_to(START_TIMEOUT)
             .every_ms(20)
             .until(&format!("{command:?} listens"), async || {
                 TcpStream::connect((Ipv4Addr::LOCALHOST, port))
                     .map(drop)
                     .map_err(|_| {
-                        let ended = forward.program.try_wait().expect("it can be waited for");
-                        assert_eq!(ended, None, "{command:?} has ended: {}", forward.log());
+                        let status = forward.program.try_wait().expect("it can be waited for");
+                        assert_eq!(status, None, "{command:?} has ended: {}", forward.log());
                         forward.log()
                     })
             })
@@ -111,7 +111,7 @@ impl Drop for Forward {
 
 /// Connects a client with a short retry backoff.
 pub(super) async fn connect(endpoint: &str) -> Client {
-    let pause = Duration::from_millis(20);
-    let config = ClientConfig::new(endpoint).backoff(pause, pause * 5);
+    let backoff = Duration::from_millis(20);
+    let config = ClientConfig::new(endpoint).backoff(backoff, backoff * 5);
     Client::connect(config).await.expect("a broker is ready")
 }

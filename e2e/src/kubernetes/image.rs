@@ -6,14 +6,14 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use tar::{Builder, Header};
 
-pub(super) struct Packed {
+pub(super) struct ImageArchive {
     pub(super) bytes: Vec<u8>,
     /// Image name with a content-derived tag.
     pub(super) reference: String,
 }
 
 /// Packs a statically linked program as `/<name>`, the image's entrypoint.
-pub(super) fn pack(name: &str, program: &[u8]) -> Packed {
+pub(super) fn pack(name: &str, program: &[u8]) -> ImageArchive {
     let layer = tar(&[(name, program, 0o755)]);
     let layer_hash = sha256(&layer);
     let architecture = match std::env::consts::ARCH {
@@ -41,7 +41,7 @@ pub(super) fn pack(name: &str, program: &[u8]) -> Packed {
         (&config_name, config.as_bytes(), 0o644),
         (&layer_name, &layer, 0o644),
     ]);
-    Packed {
+    ImageArchive {
         bytes,
         reference: format!("docker.io/{reference}"),
     }

@@ -23,8 +23,10 @@ impl Kubernetes {
             pod.name_any()
         );
         self.eventually("the operator's metrics", async || {
-            let ran = kubectl(&["get", "--raw", &path]);
-            ran.succeeded().then(|| Counters::parse(&ran.stdout()))
+            let output = kubectl(&["get", "--raw", &path]);
+            output
+                .succeeded()
+                .then(|| Counters::parse(&output.stdout()))
         })
         .await
     }
@@ -72,10 +74,10 @@ impl Counters {
         })
     }
 
-    fn select(&self, name: &str, wanted: impl Fn(&str) -> bool) -> f64 {
+    fn select(&self, name: &str, matches: impl Fn(&str) -> bool) -> f64 {
         let chosen = self.0.iter().filter(|(key, _)| {
             let (family, labels) = key.split_once('{').unwrap_or((key, ""));
-            family == name && wanted(labels)
+            family == name && matches(labels)
         });
         chosen.map(|(_, value)| value).sum()
     }
@@ -95,7 +97,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn leases_and_reads_are_no_writes() {
+    fn leases_and_reads_do_not_count_as_writes() {
         let counters = Counters::parse(
             "# TYPE headwater_operator_kubernetes_requests counter\n\
              headwater_operator_kubernetes_requests_total{method=\"GET\",resource=\"pods\"} 7\n\

@@ -11,11 +11,11 @@ mod apply;
 mod brokers;
 mod chart;
 mod commands;
-mod diagnosis;
+mod conditions;
+mod diagnostics;
 mod events;
 mod forward;
 mod image;
-mod judged;
 mod metrics;
 mod namespaces;
 mod operator;
@@ -37,16 +37,16 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
 
-pub use self::apply::Refusal;
+pub use self::apply::Rejection;
 pub use self::brokers::uid;
-pub use self::commands::{Ran, headwater, helm, kubectl};
+pub use self::commands::{CommandOutput, headwater, helm, kubectl};
+pub use self::conditions::HasConditions;
 pub use self::forward::Forward;
-pub use self::judged::Judged;
 pub use self::metrics::Counters;
 pub use self::outage::ApiOutage;
 pub use self::records::{expect_intact, produce};
 pub use self::resources::{SHARED, cluster, topic};
-pub use self::storage::Growth;
+pub use self::storage::Expansion;
 pub use self::versitygw::ObjectStorage;
 
 use self::settings::Settings;
@@ -79,42 +79,45 @@ impl<K> Object for K where
 pub struct Kubernetes {
     client: Client,
     settings: &'static Settings,
-    since: Instant,
-    _turn: SemaphorePermit<'static>,
+    started_at: Instant,
+    _permit: SemaphorePermit<'static>,
 }
 
 /// Controls shared and exclusive access. A semaphore is fair and is not poisoned by a failing test.
-static TURNS: Semaphore = Semaphore::const_new(SIDE_BY_SIDE as usize);
-const SIDE_BY_SIDE: u32 = 4;
+static PERMITS: Semaphore = Semaphore::const_new(CONCURRENT_TESTS_MAX as usize);
+const CONCURRENT_TESTS_MAX: u32 = 4;
 /// Held while the chart is being installed.
 static PREPARING: Mutex<()> = Mutex::const_new(());
 
 /// State of the once-per-process setup, so that a failed setup is not retried by every test.
-static PREPARED: AtomicU8 = AtomicU8::new(NOT_YET);
-const NOT_YET: u8 = 0;
-const BEGUN: u8 = 1;
+static PREPARED: AtomicU8 = AtomicU8::new(NOT_STARTED);
+const NOT_STARTED: u8 = 0;
+const STARTED: u8 = 1;
 const DONE: u8 = 2;
 
 impl Kubernetes {
     /// Acquires exclusive access and ensures that the chart is installed.
     pub async fn start() -> Kubernetes {
-        Kubernetes::take(SIDE_BY_SIDE).await
+        Kubernetes::acquire(CONCURRENT_TESTS_MAX).await
     }
 
     /// Like `start`, but with shared access. The test must not disturb the operator, the chart or
     /// other tests' resources.
-    pub async fn share() -> Kubernetes {
-        Kubernetes::take(1).await
+    pub async fn start_shared() -> Kubernetes {
+        Kubernetes::acquire(1).await
     }
 
-    async fn take(turns: u32) -> Kubernetes {
+    async fn acquire(permits: u32) -> Kubernetes {
         require(&[Tool::Kubectl, Tool::Helm]);
         // Never the default context, which may be a cluster in use.
         assert!(
-            settings::set("KUBECONFIG").is_some(),
+            settings::env_var("KUBECONFIG").is_some(),
             "KUBECONFIG is not set: set it to a disposable cluster, or use `.ci/run prove`"
         );
-        let turn = TURNS.acquire_many(turns).await.expect("it is never closed");
+        let permit = PERMITS
+            .acquire_many(permits)
+            .await
+            .expect("it is never closed");
         let _preparing = PREPARING.lock().await;
         // Another test may already have installed the provider.
         let _ = rustls::crypto::ring::default_provider().install_default();
@@ -125,8 +128,8 @@ impl Kubernetes {
         let kube = Kubernetes {
             client,
             settings: Settings::get(),
-            since: Instant::now(),
-            _turn: turn,
+            started_at: Instant::now(),
+            _permit: permit,
         };
         kube.prepare().await;
         kube.install();
@@ -135,13 +138,13 @@ impl Kubernetes {
 
     /// Loads the image and creates an empty namespace, once per process.
     async fn prepare(&self) {
-        match PREPARED.swap(BEGUN, Ordering::Relaxed) {
-            NOT_YET => {
-                self.refuse_foreign_namespace(NAMESPACE).await;
+        match PREPARED.swap(STARTED, Ordering::Relaxed) {
+            NOT_STARTED => {
+                self.reject_foreign_namespace(NAMESPACE).await;
                 self.load_image(&self.settings.archive);
                 self.fresh_namespace().await;
             }
-            BEGUN => panic!("Kubernetes setup failed in an earlier test"),
+            STARTED => panic!("Kubernetes setup failed in an earlier test"),
             _ => {}
         }
         PREPARED.store(DONE, Ordering::Relaxed);
@@ -153,7 +156,7 @@ impl Kubernetes {
     }
 
     /// Returns the API for cluster-scoped resources.
-    pub fn everywhere<K>(&self) -> Api<K>
+    pub fn cluster_api<K>(&self) -> Api<K>
     where
         K: kube::Resource<DynamicType = ()>,
     {
@@ -163,6 +166,6 @@ impl Kubernetes {
 
 impl Drop for Kubernetes {
     fn drop(&mut self) {
-        eprintln!("took {:.1} s", self.since.elapsed().as_secs_f64());
+        eprintln!("took {:.1} s", self.started_at.elapsed().as_secs_f64());
     }
 }

@@ -42,15 +42,15 @@ impl Kubernetes {
             "labels": {"pod-security.kubernetes.io/enforce": "restricted", TEST_LABEL: "true"},
         }}))
         .expect("a valid Namespace");
-        let api = self.everywhere::<Namespace>();
+        let api = self.cluster_api::<Namespace>();
         if let Err(error) = api.create(&PostParams::default(), &namespace).await {
             panic!("creating namespace {name}: {error}");
         }
     }
 
     /// Panics if the namespace exists and was not created by a test.
-    pub(super) async fn refuse_foreign_namespace(&self, name: &str) {
-        let found = self.everywhere::<Namespace>().get_opt(name).await;
+    pub(super) async fn reject_foreign_namespace(&self, name: &str) {
+        let found = self.cluster_api::<Namespace>().get_opt(name).await;
         let found = found.expect("namespaces can be read");
         assert!(
             found.is_none_or(|it| it.labels().contains_key(TEST_LABEL)),
@@ -58,14 +58,14 @@ impl Kubernetes {
         );
     }
 
-    pub async fn is_namespace(&self, name: &str) -> bool {
-        let found = self.everywhere::<Namespace>().get_opt(name).await;
+    pub async fn namespace_exists(&self, name: &str) -> bool {
+        let found = self.cluster_api::<Namespace>().get_opt(name).await;
         found.expect("namespaces can be read").is_some()
     }
 
     /// Deletes a namespace and waits until it is gone. A missing namespace is not an error.
     pub async fn delete_namespace(&self, name: &str) {
-        let api = self.everywhere::<Namespace>();
+        let api = self.cluster_api::<Namespace>();
         match api.delete(name, &DeleteParams::default()).await {
             Ok(_) => {}
             Err(kube::Error::Api(status)) if status.code == 404 => {}

@@ -21,7 +21,7 @@ impl Kubernetes {
     pub async fn operator_pods(&self) -> Vec<Pod> {
         let params = ListParams::default().labels(OPERATOR_LABELS);
         let api = self.api::<Pod>(NAMESPACE);
-        let pods = self.ask(async || api.list(&params).await).await;
+        let pods = self.with_retries(async || api.list(&params).await).await;
         let mut pods = pods.expect("pods can be listed").items;
         pods.retain(|pod| pod.metadata.deletion_timestamp.is_none());
         pods
@@ -39,8 +39,8 @@ impl Kubernetes {
     /// Deletes the operator's pod with no grace period. Its Deployment creates a new one.
     pub async fn kill_operator(&self) {
         for pod in self.operator_pods().await {
-            let at_once = DeleteParams::default().grace_period(0);
-            self.delete_with::<Pod>(NAMESPACE, &pod.name_any(), &at_once)
+            let immediately = DeleteParams::default().grace_period(0);
+            self.delete_with::<Pod>(NAMESPACE, &pod.name_any(), &immediately)
                 .await;
         }
     }
@@ -48,10 +48,10 @@ impl Kubernetes {
     /// Takes the Lease from the operator, which then stops without finishing its work and must wait
     /// for the Lease to expire.
     pub async fn depose_operator(&self) {
-        let somebody = json!({"spec": {
+        let fake_holder = json!({"spec": {
             "holderIdentity": "somebody-who-does-nothing",
             "leaseDurationSeconds": DEPOSED_SECONDS,
         }});
-        self.patch::<Lease>(NAMESPACE, LEASE, somebody).await;
+        self.patch::<Lease>(NAMESPACE, LEASE, fake_holder).await;
     }
 }

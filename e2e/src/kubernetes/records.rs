@@ -6,7 +6,7 @@ use headwater_client::{Client, ProducerConfig, ProducerRecord};
 use crate::{History, read_all};
 
 /// Maximum number of history violations printed.
-const FAULTS_MAX: usize = 10;
+const VIOLATIONS_MAX: usize = 10;
 
 /// Sends `count` unique records round-robin to all partitions, and waits until all are
 /// acknowledged.
@@ -35,11 +35,11 @@ pub async fn produce(client: &Client, topic: &str, partitions: u32, count: u32) 
 /// Reads a topic from the start and asserts that every acknowledged record appears exactly once, at
 /// its offset.
 pub async fn expect_intact(client: &Client, topic: &str, history: &History) {
-    let faults = history.faults(&read_all(client, topic).await);
+    let violations = history.violations(&read_all(client, topic).await);
     assert!(
-        faults.is_empty(),
+        violations.is_empty(),
         "{} violations in {topic}, the first: {:#?}",
-        faults.len(),
-        &faults[..faults.len().min(FAULTS_MAX)]
+        violations.len(),
+        &violations[..violations.len().min(VIOLATIONS_MAX)]
     );
 }

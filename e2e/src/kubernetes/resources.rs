@@ -44,7 +44,7 @@ impl Kubernetes {
     pub async fn discard_cluster(&self, name: &str) {
         let secret = headwater_crds::internal_secret_name(name);
         self.delete::<Cluster>(NAMESPACE, name).await;
-        for claim in self.of_cluster::<PersistentVolumeClaim>(name).await {
+        for claim in self.list_for_cluster::<PersistentVolumeClaim>(name).await {
             self.delete::<PersistentVolumeClaim>(NAMESPACE, &claim.name_any())
                 .await;
         }

@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 
 use serde_json::Value;
 
-use crate::program::target_folder;
+use crate::program::target_directory;
 
 /// Default command for loading an image. The archive's path is appended as the last argument.
 const LOAD_DEFAULT: &str = "kind load image-archive";
@@ -31,7 +31,7 @@ impl Settings {
 
     fn from_env() -> Settings {
         let archive = std::env::var_os("HEADWATER_E2E_IMAGE").map_or_else(
-            || target_folder().join("headwater-image.tar"),
+            || target_directory().join("headwater-image.tar"),
             PathBuf::from,
         );
         assert!(
@@ -39,14 +39,14 @@ impl Settings {
             "{} does not exist: build it with `cargo xtask image`, or set HEADWATER_E2E_IMAGE",
             archive.display()
         );
-        let tag = set("HEADWATER_E2E_TAG").unwrap_or_else(|| content_tag(&archive));
-        let load = set("HEADWATER_E2E_LOAD").unwrap_or_else(|| LOAD_DEFAULT.to_owned());
+        let tag = env_var("HEADWATER_E2E_TAG").unwrap_or_else(|| content_tag(&archive));
+        let load = env_var("HEADWATER_E2E_LOAD").unwrap_or_else(|| LOAD_DEFAULT.to_owned());
         Settings { archive, tag, load }
     }
 }
 
 /// Returns an environment variable if it is set and not empty.
-pub(super) fn set(variable: &str) -> Option<String> {
+pub(super) fn env_var(variable: &str) -> Option<String> {
     std::env::var(variable)
         .ok()
         .filter(|value| !value.is_empty())

@@ -14,20 +14,20 @@ const IS_DEFAULT: &str = "storageclass.kubernetes.io/is-default-class";
 
 /// Whether a StorageClass allows volume expansion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Growth {
+pub enum Expansion {
     Allowed,
-    Refused,
+    Rejected,
 }
 
 impl Kubernetes {
     /// Creates a copy of the default StorageClass with the given expansion setting.
-    pub async fn storage_class(&self, name: &str, growth: Growth) {
-        let api = self.everywhere::<StorageClass>();
+    pub async fn storage_class(&self, name: &str, expansion: Expansion) {
+        let api = self.cluster_api::<StorageClass>();
         let classes = api.list(&ListParams::default()).await;
         let classes = classes.expect("StorageClasses can be listed").items;
         let is_default = |class: &StorageClass| {
-            let mark = class.annotations().get(IS_DEFAULT);
-            mark.is_some_and(|mark| mark == "true")
+            let annotation = class.annotations().get(IS_DEFAULT);
+            annotation.is_some_and(|annotation| annotation == "true")
         };
         let mut class = classes
             .into_iter()
@@ -37,7 +37,7 @@ impl Kubernetes {
             name: Some(name.to_owned()),
             ..kube::core::ObjectMeta::default()
         };
-        class.allow_volume_expansion = Some(growth == Growth::Allowed);
+        class.allow_volume_expansion = Some(expansion == Expansion::Allowed);
         self.delete_storage_class(name).await;
         let created = api.create(&PostParams::default(), &class).await;
         created.expect("a StorageClass can be made");
@@ -45,7 +45,7 @@ impl Kubernetes {
 
     /// Deletes a StorageClass that a test created.
     pub async fn delete_storage_class(&self, name: &str) {
-        let api = self.everywhere::<StorageClass>();
+        let api = self.cluster_api::<StorageClass>();
         match api.delete(name, &DeleteParams::default()).await {
             Ok(_) => {}
             Err(kube::Error::Api(status)) if status.code == 404 => {}
@@ -55,7 +55,7 @@ impl Kubernetes {
 
     /// Acts as the volume resizer for a claim, because simple provisioners use directories and
     /// never resize them. With a real resizer, the result is the same.
-    pub async fn resize_as_asked(&self, claim: &str) {
+    pub async fn resize_to_request(&self, claim: &str) {
         let claims = self.api::<PersistentVolumeClaim>(NAMESPACE);
         let found: PersistentVolumeClaim = self.get(NAMESPACE, claim).await;
         let spec = found.spec.unwrap_or_default();
@@ -64,7 +64,7 @@ impl Kubernetes {
         let volume = spec.volume_name.expect("it is bound");
         let (params, volumes) = (
             PatchParams::default(),
-            self.everywhere::<PersistentVolume>(),
+            self.cluster_api::<PersistentVolume>(),
         );
         let patch = Patch::Merge(json!({"spec": {"capacity": capacity}}));
         let patched = volumes.patch(&volume, &params, &patch).await;

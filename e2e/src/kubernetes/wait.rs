@@ -16,45 +16,45 @@ impl Kubernetes {
         &self,
         namespace: &str,
         name: &str,
-        what: &str,
+        description: &str,
         holds: impl Fn(&K) -> bool,
     ) -> K {
         let api = self.api::<K>(namespace);
-        let look = async || match api.get_opt(name).await {
+        let check = async || match api.get_opt(name).await {
             Ok(Some(object)) if holds(&object) => Ok(object),
-            Ok(Some(object)) => Err(show(&object)),
+            Ok(Some(object)) => Err(to_yaml(&object)),
             Ok(None) => Err("it does not exist".to_owned()),
             Err(error) => Err(error.to_string()),
         };
-        let what = format!("{} {namespace}/{name} {what}", K::kind(&()));
-        self.until(&what, namespace, look).await
+        let description = format!("{} {namespace}/{name} {description}", K::kind(&()));
+        self.until(&description, namespace, check).await
     }
 
     /// Waits until the single pod of a Deployment is available.
     pub async fn available(&self, deployment: &str) {
-        let serves = |deployment: &Deployment| {
+        let is_available = |deployment: &Deployment| {
             let status = deployment.status.as_ref();
             status.and_then(|status| status.available_replicas) == Some(1)
         };
-        self.await_condition(NAMESPACE, deployment, "is available", serves)
+        self.await_condition(NAMESPACE, deployment, "is available", is_available)
             .await;
     }
 
     /// Waits until a resource is gone.
     pub async fn await_gone<K: Object>(&self, namespace: &str, name: &str) {
         let api = self.api::<K>(namespace);
-        let look = async || match api.get_opt(name).await {
+        let check = async || match api.get_opt(name).await {
             Ok(None) => Ok(()),
-            Ok(Some(object)) => Err(show(&object)),
+            Ok(Some(object)) => Err(to_yaml(&object)),
             Err(error) => Err(error.to_string()),
         };
-        let what = format!("{} {namespace}/{name} is deleted", K::kind(&()));
-        self.until(&what, namespace, look).await;
+        let description = format!("{} {namespace}/{name} is deleted", K::kind(&()));
+        self.until(&description, namespace, check).await;
     }
 
     /// Sends an idempotent request to the API server, with retries. Only statuses below 500 are
     /// final, because a connection may break and a restarted server may not serve everything yet.
-    pub(super) async fn ask<T>(
+    pub(super) async fn with_retries<T>(
         &self,
         request: impl AsyncFn() -> kube::Result<T>,
     ) -> kube::Result<T> {
@@ -67,35 +67,35 @@ impl Kubernetes {
                 last_error = Some(error);
                 None
             }
-            answer => Some(answer),
+            response => Some(response),
         };
-        let answer = API_RETRY.try_until("the API server responds", poll).await;
-        answer.unwrap_or_else(|_| Err(last_error.expect("a timeout follows an error")))
+        let response = API_RETRY.try_until("the API server responds", poll).await;
+        response.unwrap_or_else(|_| Err(last_error.expect("a timeout follows an error")))
     }
 
     /// Polls until the closure returns `Some`.
-    pub async fn eventually<T>(&self, what: &str, look: impl AsyncFn() -> Option<T>) -> T {
-        let look = async || look().await.ok_or_else(|| "not yet".to_owned());
-        self.until(what, NAMESPACE, look).await
+    pub async fn eventually<T>(&self, description: &str, check: impl AsyncFn() -> Option<T>) -> T {
+        let check = async || check().await.ok_or_else(|| "not yet".to_owned());
+        self.until(description, NAMESPACE, check).await
     }
 
     /// Polls until the closure returns `Ok`. Its `Err` describes the observed state for the timeout
     /// message.
     pub(super) async fn until<T>(
         &self,
-        what: &str,
+        description: &str,
         namespace: &str,
-        look: impl AsyncFn() -> Result<T, String>,
+        check: impl AsyncFn() -> Result<T, String>,
     ) -> T {
-        match WAIT.try_until(what, look).await {
+        match WAIT.try_until(description, check).await {
             Ok(found) => found,
-            Err(error) => panic!("{error}\n{}", self.diagnosis(namespace).await),
+            Err(error) => panic!("{error}\n{}", self.diagnostics(namespace).await),
         }
     }
 }
 
 /// Formats a resource as YAML, without `managedFields`.
-fn show<K: Object>(object: &K) -> String {
+fn to_yaml<K: Object>(object: &K) -> String {
     let mut object = object.clone();
     object.meta_mut().managed_fields = None;
     serde_yaml::to_string(&object).unwrap_or_default()

@@ -9,7 +9,7 @@ use headwater_e2e::History;
 
 /// The outcomes of all sent records. Each key has a single producer, which numbers its records.
 #[derive(Default)]
-pub(crate) struct Promises {
+pub(crate) struct Checker {
     history: History,
     /// Acknowledgement times by partition.
     acked_at: BTreeMap<u32, Vec<Instant>>,
@@ -23,16 +23,16 @@ pub(crate) fn value(key: &str, number: u64) -> Bytes {
 }
 
 /// Parses the key and sequence number from a value created by [`value`].
-fn numbered(record: &ConsumerRecord) -> Option<(&str, u64)> {
+fn parse_value(record: &ConsumerRecord) -> Option<(&str, u64)> {
     let value = std::str::from_utf8(record.value.as_ref()?).ok()?;
     let (key, number) = value.split_once('/')?;
-    let whole = record.key.as_deref() == Some(key.as_bytes());
-    whole.then_some((key, number.parse().ok()?))
+    let key_matches = record.key.as_deref() == Some(key.as_bytes());
+    key_matches.then_some((key, number.parse().ok()?))
 }
 
-impl Promises {
+impl Checker {
     /// Records the outcome of a send and the time at which it was known.
-    pub(crate) fn settle(
+    pub(crate) fn record_outcome(
         &mut self,
         value: Bytes,
         outcome: Result<RecordMetadata, Error>,
@@ -52,7 +52,7 @@ impl Promises {
     }
 
     /// Merges another producer's outcomes into this one.
-    pub(crate) fn merge(&mut self, other: Promises) {
+    pub(crate) fn merge(&mut self, other: Checker) {
         self.history.merge(other.history);
         for (partition, acked_at) in other.acked_at {
             self.acked_at.entry(partition).or_default().extend(acked_at);
@@ -67,14 +67,14 @@ impl Promises {
     /// Returns the violations in `read`: failed sends, lost, moved or duplicate records, and
     /// reordering within a key. `read` must hold all records of all partitions in the order
     /// received.
-    pub(crate) fn faults(&self, read: &[ConsumerRecord]) -> Vec<String> {
-        let mut faults = self.failed.clone();
-        faults.extend(self.history.faults(read));
+    pub(crate) fn violations(&self, read: &[ConsumerRecord]) -> Vec<String> {
+        let mut violations = self.failed.clone();
+        violations.extend(self.history.violations(read));
         let mut last: HashMap<&str, (u32, u64)> = HashMap::new();
         for record in read {
-            let place = format!("{}/{}", record.partition, record.offset);
-            let Some((key, number)) = numbered(record) else {
-                faults.push(format!("no producer sent the record at {place}"));
+            let position = format!("{}/{}", record.partition, record.offset);
+            let Some((key, number)) = parse_value(record) else {
+                violations.push(format!("no producer sent the record at {position}"));
                 continue;
             };
             let before = last.insert(key, (record.partition, number));
@@ -82,19 +82,21 @@ impl Promises {
                 continue;
             };
             if partition != record.partition {
-                faults.push(format!("{key} is in partition {partition}, and at {place}"));
+                violations.push(format!(
+                    "{key} is in partition {partition}, and at {position}"
+                ));
             } else if number < before {
-                faults.push(format!(
-                    "{key}/{number} at {place} comes after {key}/{before}"
+                violations.push(format!(
+                    "{key}/{number} at {position} comes after {key}/{before}"
                 ));
             }
         }
-        faults
+        violations
     }
 
     /// For each of `moments`, returns the longest gap between a partition's acknowledgements, among
     /// the gaps that ended between that moment and the next.
-    pub(crate) fn silences(&self, moments: &[Instant]) -> Vec<Duration> {
+    pub(crate) fn ack_gaps(&self, moments: &[Instant]) -> Vec<Duration> {
         let mut longest = vec![Duration::ZERO; moments.len()];
         for acked_at in self.acked_at.values() {
             let mut acked_at = acked_at.clone();
@@ -116,8 +118,8 @@ mod tests {
 
     use super::*;
 
-    fn promised(acked: &[(u64, &str, u64)], start: Instant) -> Promises {
-        let mut promises = Promises::default();
+    fn checker_with(acked: &[(u64, &str, u64)], start: Instant) -> Checker {
+        let mut checker = Checker::default();
         for (offset, key, number) in acked {
             let metadata = RecordMetadata {
                 topic: Arc::from("t"),
@@ -127,9 +129,9 @@ mod tests {
                 duplicate: false,
             };
             let at = start + Duration::from_secs(*offset);
-            promises.settle(value(key, *number), Ok(metadata), at);
+            checker.record_outcome(value(key, *number), Ok(metadata), at);
         }
-        promises
+        checker
     }
 
     fn read(records: &[(&str, u64)]) -> Vec<ConsumerRecord> {
@@ -146,55 +148,55 @@ mod tests {
     }
 
     #[track_caller]
-    fn check(acked: &[(u64, &str, u64)], found: &[(&str, u64)], faults: &[&str]) {
-        let said = promised(acked, Instant::now()).faults(&read(found));
-        assert_eq!(said.len(), faults.len(), "{said:#?}");
-        for (said, part) in said.iter().zip(faults) {
-            assert!(said.contains(part), "{said} does not contain {part}");
+    fn check(acked: &[(u64, &str, u64)], found: &[(&str, u64)], expected_violations: &[&str]) {
+        let actual = checker_with(acked, Instant::now()).violations(&read(found));
+        assert_eq!(actual.len(), expected_violations.len(), "{actual:#?}");
+        for (actual, part) in actual.iter().zip(expected_violations) {
+            assert!(actual.contains(part), "{actual} does not contain {part}");
         }
     }
 
     #[test]
-    fn a_true_history_has_no_faults() {
+    fn a_valid_history_has_no_violations() {
         let acked = [(0, "a", 0), (1, "b", 0), (2, "a", 1)];
         check(&acked, &[("a", 0), ("b", 0), ("a", 1)], &[]);
     }
 
     #[test]
-    fn a_lost_record_is_seen() {
+    fn a_lost_record_is_detected() {
         check(&[(0, "a", 0), (1, "a", 1)], &[("a", 0)], &["is lost"]);
     }
 
     #[test]
-    fn a_doubled_record_is_seen() {
+    fn a_duplicate_record_is_detected() {
         let acked = [(0, "a", 0), (2, "a", 1)];
         check(&acked, &[("a", 0), ("a", 0), ("a", 1)], &["and again"]);
     }
 
     #[test]
-    fn swapped_records_are_seen_even_if_they_were_acked_so() {
+    fn reordered_records_are_detected_even_if_acked_in_that_order() {
         let acked = [(0, "a", 1), (1, "a", 0)];
-        let behind = "a/0 at 0/1 comes after a/1";
-        check(&acked, &[("a", 1), ("a", 0)], &[behind]);
+        let expected = "a/0 at 0/1 comes after a/1";
+        check(&acked, &[("a", 1), ("a", 0)], &[expected]);
     }
 
     #[test]
-    fn a_record_that_was_not_acknowledged_is_a_fault() {
-        let mut promises = Promises::default();
-        promises.settle(value("a", 0), Err(Error::Closed), Instant::now());
-        assert_eq!(promises.faults(&[]).len(), 1);
+    fn an_unacknowledged_record_is_a_violation() {
+        let mut checker = Checker::default();
+        checker.record_outcome(value("a", 0), Err(Error::Closed), Instant::now());
+        assert_eq!(checker.violations(&[]).len(), 1);
     }
 
     #[test]
-    fn a_silence_belongs_to_the_moment_before_its_end() {
+    fn a_gap_belongs_to_the_moment_before_its_end() {
         let start = Instant::now();
-        let promises = promised(
+        let checker = checker_with(
             &[(1, "a", 0), (2, "a", 1), (9, "a", 2), (10, "a", 3)],
             start,
         );
         let moments = [3, 9].map(|seconds| start + Duration::from_secs(seconds));
-        let seconds = |silence: Duration| silence.as_secs();
-        let silences = promises.silences(&moments).into_iter().map(seconds);
-        assert_eq!(silences.collect::<Vec<_>>(), [0, 7]);
+        let seconds = |gap: Duration| gap.as_secs();
+        let gaps = checker.ack_gaps(&moments).into_iter().map(seconds);
+        assert_eq!(gaps.collect::<Vec<_>>(), [0, 7]);
     }
 }

@@ -11,13 +11,13 @@ use rand::Rng as _;
 use rand::rngs::StdRng;
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::checker::{Promises, value};
-use crate::stage::Cluster;
+use crate::checker::{Checker, value};
+use crate::harness::Cluster;
 
 /// Duration of a freeze: long enough for another broker to take over leadership.
-const FROZEN: Duration = Duration::from_secs(10);
+const FREEZE_DURATION: Duration = Duration::from_secs(10);
 /// Maximum downtime of a killed broker. Some return before their absence is detected.
-const AWAY_MAX: Duration = Duration::from_secs(5);
+const DOWNTIME_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Fault {
@@ -47,13 +47,13 @@ impl Fault {
 
     /// Injects the fault into a healthy cluster and waits until it is healthy again. The victim
     /// must confirm the leader change. Returns the time the fault started.
-    pub(crate) async fn strike(
+    pub(crate) async fn inject(
         self,
         cluster: &mut Cluster,
-        promises: &mut Promises,
+        checker: &mut Checker,
         rng: &mut StdRng,
     ) -> Instant {
-        let partitions = cluster.whole().await;
+        let partitions = cluster.wait_healthy().await;
         let victim = match self {
             Fault::LeaderKilled | Fault::LeaderFrozen => {
                 partitions[rng.random_range(0..partitions.len())].leader
@@ -62,30 +62,30 @@ impl Fault {
         };
         let mut led = partitions;
         led.retain(|partition| partition.leader == victim);
-        let began = match self {
+        let started = match self {
             Fault::LeaderKilled | Fault::QuorumLeaderKilled => {
-                let began = Instant::now();
+                let started = Instant::now();
                 let broker = cluster.brokers.get_mut(&victim);
-                let away = rng.random_range(Duration::ZERO..AWAY_MAX);
-                kill(broker.expect("it is one of them"), away).await;
-                cluster.hears_of_newer_leaders(victim, &led).await;
-                began
+                let downtime = rng.random_range(Duration::ZERO..DOWNTIME_MAX);
+                kill(broker.expect("it is one of them"), downtime).await;
+                cluster.wait_for_newer_epochs(victim, &led).await;
+                started
             }
-            Fault::LeaderFrozen => freeze(cluster, victim, &led, promises).await,
+            Fault::LeaderFrozen => freeze(cluster, victim, &led, checker).await,
         };
-        cluster.whole().await;
+        cluster.wait_healthy().await;
         eprintln!(
             "{self:?}, broker {victim}: healthy again after {:?}",
-            began.elapsed()
+            started.elapsed()
         );
-        began
+        started
     }
 }
 
-async fn kill(victim: &mut Broker, away: Duration) {
-    let ended = victim.kill();
-    assert_eq!(ended.signal(), Some(Signal::KILL.as_raw()), "{ended}");
-    tokio::time::sleep(away).await;
+async fn kill(victim: &mut Broker, downtime: Duration) {
+    let status = victim.kill();
+    assert_eq!(status.signal(), Some(Signal::KILL.as_raw()), "{status}");
+    tokio::time::sleep(downtime).await;
     victim.restart();
 }
 
@@ -98,13 +98,13 @@ async fn freeze(
     cluster: &Cluster,
     victim: i32,
     led: &[Partition],
-    promises: &mut Promises,
+    checker: &mut Checker,
 ) -> Instant {
     let broker = &cluster.brokers[&victim];
     let config = ProducerConfig::new().acks(Acks::Leader);
     let producer = broker.client().await.producer(config).expect("it is valid");
     let partition = led[0].partition;
-    let key = format!("frozen-{}", promises.acked_count());
+    let key = format!("frozen-{}", checker.acked_count());
     let send = async |number| {
         let value = value(&key, number);
         let record = ProducerRecord::new(Cluster::TOPIC, value.clone()).key(key.clone());
@@ -113,35 +113,35 @@ async fn freeze(
     };
     let mut settle = async |(value, delivery): (Bytes, Delivery)| {
         let stored = delivery.await.expect("it is acknowledged");
-        promises.settle(value, Ok(stored.clone()), Instant::now());
+        checker.record_outcome(value, Ok(stored.clone()), Instant::now());
         cluster
-            .commits(partition, stored.offset.expect("acks are asked for"))
+            .wait_committed(partition, stored.offset.expect("acks are asked for"))
             .await;
     };
     // Open the producer's stream to the victim before the freeze.
     settle(send(0).await).await;
 
-    let began = Instant::now();
+    let started = Instant::now();
     let pid = Pid::from_raw(broker.pid() as i32).expect("it has a process id");
     kill_process(pid, Signal::STOP).expect("it is alive");
     let other = cluster.brokers.keys().find(|id| **id != victim);
     if let Some(other) = other {
-        cluster.hears_of_newer_leaders(*other, led).await;
-        eprintln!("others lead after {:?}", began.elapsed());
+        cluster.wait_for_newer_epochs(*other, led).await;
+        eprintln!("others lead after {:?}", started.elapsed());
     }
-    tokio::time::sleep(FROZEN.saturating_sub(began.elapsed())).await;
-    assert_eq!(state(broker), "T (stopped)");
+    tokio::time::sleep(FREEZE_DURATION.saturating_sub(started.elapsed())).await;
+    assert_eq!(process_state(broker), "T (stopped)");
     let waiting = send(1).await;
     kill_process(pid, Signal::CONT).expect("it is alive");
     settle(waiting).await;
     if other.is_some() {
-        cluster.hears_of_newer_leaders(victim, led).await;
+        cluster.wait_for_newer_epochs(victim, led).await;
     }
-    began
+    started
 }
 
 /// The process state as reported by `/proc`.
-fn state(broker: &Broker) -> String {
+fn process_state(broker: &Broker) -> String {
     let status = std::fs::read_to_string(format!("/proc/{}/status", broker.pid()));
     let status = status.expect("it is alive");
     let state = status.lines().find_map(|line| line.strip_prefix("State:"));

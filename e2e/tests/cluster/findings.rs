@@ -149,7 +149,7 @@ fn a_lost_quorum_does_not_count_as_a_blocked_upload() {
 
 #[test]
 #[ignore = "needs three broker processes, and is slow"]
-fn the_remedy_for_a_dead_broker_that_leaves_names_the_next_step() {
+fn remedy_for_a_dead_leaving_broker_names_the_next_step() {
     let (mut brokers, _secret) = start(3, &[]);
     run(&brokers[0], "topic create t --partitions 1");
     brokers[2].kill();

@@ -4,8 +4,8 @@ use headwater_client::types::TopicConfig;
 use headwater_e2e::{Broker, BrokerOptions, free_port};
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::harness::{Cluster, WAIT};
 use crate::quorum::{await_voters, set};
-use crate::stage::{Cluster, WAIT};
 
 fn signal_all(cluster: &Cluster, signal: Signal) {
     for broker in cluster.brokers.values() {

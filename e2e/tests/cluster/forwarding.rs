@@ -3,8 +3,8 @@
 use headwater_client::types::TopicConfig;
 use headwater_e2e::{BrokerOptions, free_port, headwater, start_cluster};
 
+use crate::harness::WAIT;
 use crate::quorum::await_voters;
-use crate::stage::WAIT;
 
 const PRODUCERS_PER_FOLLOWER: usize = 3;
 const PRODUCE: &str = "perf produce --topic t --record-size 64KiB --count 300 --warm-up 0s";

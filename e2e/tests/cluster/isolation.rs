@@ -13,8 +13,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio::time::timeout;
 
+use crate::harness::WAIT;
 use crate::quorum::{await_voters, set};
-use crate::stage::WAIT;
 
 const PARTITIONS: u32 = 3;
 /// Enough groups for their names to hash to every coordinator.
@@ -25,15 +25,18 @@ const TIMEOUT: Duration = Duration::from_secs(40);
 pub(crate) async fn relay(port: u16, target: String, is_open: watch::Receiver<bool>) {
     let listener = TcpListener::bind(("127.0.0.2", port)).await.unwrap();
     tokio::spawn(async move {
-        while let Ok((mut near, _)) = listener.accept().await {
+        while let Ok((mut inbound, _)) = listener.accept().await {
             let (target, mut is_open) = (target.clone(), is_open.clone());
             tokio::spawn(async move {
-                let mut far = TcpStream::connect(target).await.ok()?;
-                near.set_nodelay(true).and(far.set_nodelay(true)).ok()?;
+                let mut outbound = TcpStream::connect(target).await.ok()?;
+                inbound
+                    .set_nodelay(true)
+                    .and(outbound.set_nodelay(true))
+                    .ok()?;
                 tokio::select! {
                     biased;
                     _ = is_open.wait_for(|is_open| !is_open) => {}
-                    _ = copy_bidirectional(&mut near, &mut far) => return None,
+                    _ = copy_bidirectional(&mut inbound, &mut outbound) => return None,
                 }
                 is_open.wait_for(|is_open| *is_open).await.ok().map(drop)
             });

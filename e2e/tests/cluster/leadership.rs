@@ -8,16 +8,18 @@ use headwater_e2e::{
 };
 use headwater_wait::{Wait, observe};
 
-use crate::stage::Cluster;
+use crate::harness::Cluster;
 
 const TOPIC: &str = Cluster::TOPIC;
 
-async fn wait_for_all(client: &Client, what: &str, holds: impl Fn(&Partition) -> bool) {
+async fn wait_for_all(client: &Client, description: &str, condition: impl Fn(&Partition) -> bool) {
     Wait::seconds(60)
         .every_ms(100)
-        .until(what, async || {
+        .until(description, async || {
             observe(client.admin().list_partitions(TOPIC).await, |partitions| {
-                partitions.as_ref().is_ok_and(|all| all.iter().all(&holds))
+                partitions
+                    .as_ref()
+                    .is_ok_and(|all| all.iter().all(&condition))
             })
         })
         .await
@@ -42,7 +44,7 @@ async fn append_to_each(client: &Client, history: &mut History, round: &str) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root"]
-async fn a_broker_with_a_full_disk_hands_over_and_rejoins() {
+async fn broker_with_a_full_disk_transfers_leadership_and_rejoins() {
     require_root();
     let disk = SmallDisk::mount();
     let small = BrokerOptions {
@@ -63,8 +65,8 @@ async fn a_broker_with_a_full_disk_hands_over_and_rejoins() {
     // With the broker's reserve, this leaves less than the low water mark.
     let filler = disk.path().join("filler");
     std::fs::write(&filler, vec![1; 54 << 20]).unwrap();
-    let is_handed_over = |it: &Partition| it.leader != 3 && it.in_sync_replicas == [1, 2];
-    wait_for_all(&client, "handed over", is_handed_over).await;
+    let is_transferred = |it: &Partition| it.leader != 3 && it.in_sync_replicas == [1, 2];
+    wait_for_all(&client, "handed over", is_transferred).await;
     append_to_each(&client, &mut history, "during").await;
     let health = headwater(&brokers[0].endpoint(), &["cluster", "health"]);
     let health = String::from_utf8_lossy(&health.stdout);
@@ -72,7 +74,7 @@ async fn a_broker_with_a_full_disk_hands_over_and_rejoins() {
 
     std::fs::remove_file(filler).unwrap();
     wait_for_all(&client, "in sync again", is_in_sync).await;
-    assert_eq!(history.faults(&read_all(&client, TOPIC).await), [""; 0]);
+    assert_eq!(history.violations(&read_all(&client, TOPIC).await), [""; 0]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -90,5 +92,5 @@ async fn a_restarted_broker_leads_its_preferred_partitions_again() {
     let is_preferred = |it: &Partition| it.leader == it.replicas[0];
     wait_for_all(&client, "led by preferred replicas", is_preferred).await;
     append_to_each(&client, &mut history, "after").await;
-    assert_eq!(history.faults(&read_all(&client, TOPIC).await), [""; 0]);
+    assert_eq!(history.violations(&read_all(&client, TOPIC).await), [""; 0]);
 }

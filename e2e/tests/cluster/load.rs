@@ -9,21 +9,21 @@ use rand::{Rng as _, SeedableRng as _};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 
-use crate::checker::{Promises, value};
+use crate::checker::{Checker, value};
 
 const SENDERS: usize = 4;
 /// Keys per sender.
 const KEYS: usize = 8;
 /// Delay between a sender's records. It keeps the load of a long run with many faults within
 /// memory.
-const PAUSE: Duration = Duration::from_millis(5);
+const SEND_INTERVAL: Duration = Duration::from_millis(5);
 /// Padding of most records, and of one in a hundred. Small and large records take different paths
 /// to the disk.
-const FILLING: [usize; 2] = [100, 20_000];
+const PADDING_BYTES: [usize; 2] = [100, 20_000];
 
 /// Producers running in the background.
 pub(crate) struct Load {
-    senders: JoinSet<Promises>,
+    senders: JoinSet<Checker>,
     stop: watch::Sender<bool>,
 }
 
@@ -41,13 +41,13 @@ impl Load {
     }
 
     /// Stops the producers, waits for all outcomes, and returns them.
-    pub(crate) async fn finish(self) -> Promises {
+    pub(crate) async fn finish(self) -> Checker {
         self.stop.send_replace(true);
-        let mut promises = Promises::default();
+        let mut checker = Checker::default();
         for sender in self.senders.join_all().await {
-            promises.merge(sender);
+            checker.merge(sender);
         }
-        promises
+        checker
     }
 }
 
@@ -57,35 +57,35 @@ async fn send(
     sender: usize,
     mut rng: StdRng,
     stopped: watch::Receiver<bool>,
-) -> Promises {
+) -> Checker {
     let producer = client.producer(ProducerConfig::new());
     let producer = producer.expect("the defaults work");
     let keys: Vec<String> = (0..KEYS).map(|key| format!("{sender}-{key}")).collect();
     let mut next = [0; KEYS];
-    let mut promises = Promises::default();
+    let mut checker = Checker::default();
     let mut waiting = JoinSet::new();
     while !*stopped.borrow() {
         let key = rng.random_range(0..KEYS);
         let value = value(&keys[key], next[key]);
         next[key] += 1;
-        let filling = vec![b'x'; FILLING[usize::from(rng.random_ratio(1, 100))]];
+        let padding = vec![b'x'; PADDING_BYTES[usize::from(rng.random_ratio(1, 100))]];
         let record = ProducerRecord::new(topic.clone(), value.clone())
             .key(keys[key].clone())
-            .header("filling", filling);
+            .header("filling", padding);
         match producer.send(record).await {
             Ok(delivery) => {
                 waiting.spawn(async move { (value, delivery.await, Instant::now()) });
             }
-            Err(error) => promises.settle(value, Err(error), Instant::now()),
+            Err(error) => checker.record_outcome(value, Err(error), Instant::now()),
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(SEND_INTERVAL).await;
         while let Some(settled) = waiting.try_join_next() {
             let (value, outcome, at) = settled.expect("nothing in it panics");
-            promises.settle(value, outcome, at);
+            checker.record_outcome(value, outcome, at);
         }
     }
     for (value, outcome, at) in waiting.join_all().await {
-        promises.settle(value, outcome, at);
+        checker.record_outcome(value, outcome, at);
     }
-    promises
+    checker
 }

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use headwater_e2e::{Broker, headwater};
 
-use crate::stage::Cluster;
+use crate::harness::Cluster;
 
 const RECORD_BYTES: u64 = 16 << 10;
 
@@ -25,7 +25,7 @@ async fn one_command_restores_the_replicas_of_a_lost_disk() {
     run(format!(
         "perf produce --topic {topic} --record-size {RECORD_BYTES}B --count {records} --warm-up 0s"
     ));
-    cluster.whole().await;
+    cluster.wait_healthy().await;
 
     let (lost_id, lost) = cluster.brokers.pop_last().unwrap();
     let mut options = lost.options().clone();
@@ -38,14 +38,14 @@ async fn one_command_restores_the_replicas_of_a_lost_disk() {
     let admin = replacement.client().await.admin();
     let id = admin.cluster().await.unwrap().broker_id;
     cluster.brokers.insert(id, replacement);
-    cluster.fenced(lost_id).await;
+    cluster.wait_fenced(lost_id).await;
 
-    let asked_at = Instant::now();
+    let requested_at = Instant::now();
     run(format!("broker replace {lost_id} --yes --wait"));
-    let partitions = cluster.whole().await;
+    let partitions = cluster.wait_healthy().await;
     eprintln!(
         "{gib} GiB restored {:?} after the command, {:?} after the loss",
-        asked_at.elapsed(),
+        requested_at.elapsed(),
         lost_at.elapsed()
     );
     for partition in &partitions {
@@ -53,5 +53,5 @@ async fn one_command_restores_the_replicas_of_a_lost_disk() {
     }
     let stored: i64 = partitions.iter().map(|it| it.high_watermark).sum();
     assert_eq!(stored as u64, records);
-    cluster.copies_are_equal().await;
+    cluster.wait_replicas_equal().await;
 }

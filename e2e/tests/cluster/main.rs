@@ -12,6 +12,7 @@ mod findings;
 mod fixture;
 mod foreign;
 mod forwarding;
+mod harness;
 mod isolation;
 mod leadership;
 mod load;
@@ -20,10 +21,9 @@ mod moves;
 mod no_loss;
 mod quorum;
 mod recovery;
-mod refusals;
+mod rejections;
 mod replicas;
 mod reports;
-mod stage;
 mod tier_owners;
 mod topic_defaults;
 mod unclean;
@@ -32,28 +32,28 @@ mod voters;
 
 use std::time::{Duration, Instant};
 
-use checker::Promises;
+use checker::Checker;
 use fault::Fault;
+use harness::Cluster;
 use headwater_client::Client;
 use headwater_e2e::{read_all, seed};
 use load::Load;
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
-use stage::Cluster;
 
 /// Default number of faults: each kind twice.
 const FAULTS: usize = 6;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a broker process under load, and is slow"]
-async fn one_broker_keeps_what_it_has_acknowledged() {
-    keeps_what_it_has_acknowledged(1).await;
+async fn one_broker_keeps_acknowledged_records() {
+    run_faults_under_load(1).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs three broker processes, and is slow"]
-async fn three_brokers_keep_what_they_have_acknowledged() {
-    keeps_what_it_has_acknowledged(3).await;
+async fn three_brokers_keep_acknowledged_records() {
+    run_faults_under_load(3).await;
 }
 
 /// As in an upgrade: each broker is stopped gracefully and started again.
@@ -80,22 +80,22 @@ async fn rolling_restart() -> Duration {
     let mut cluster = Cluster::start(3).await;
     let client = cluster.client().await;
     let load = Load::start(&client, Cluster::TOPIC, &mut rng);
-    let mut began = Vec::new();
+    let mut started = Vec::new();
     for id in cluster.brokers.keys().copied().collect::<Vec<_>>() {
-        began.push(Instant::now());
+        started.push(Instant::now());
         let broker = cluster.brokers.get_mut(&id).expect("it is one of them");
-        let ended = broker.stop();
-        assert!(ended.success(), "{ended}");
+        let status = broker.stop();
+        assert!(status.success(), "{status}");
         broker.restart();
-        cluster.whole().await;
+        cluster.wait_healthy().await;
     }
-    let promises = load.finish().await;
-    let longest = promises.silences(&began).into_iter().max().unwrap();
-    kept(&cluster, &client, promises, &began).await;
+    let checker = load.finish().await;
+    let longest = checker.ack_gaps(&started).into_iter().max().unwrap();
+    assert_acks_honoured(&cluster, &client, checker, &started).await;
     longest
 }
 
-async fn keeps_what_it_has_acknowledged(brokers: usize) {
+async fn run_faults_under_load(brokers: usize) {
     let faults = std::env::var("HEADWATER_FAULTS").map_or(FAULTS, |text| {
         text.parse().expect("HEADWATER_FAULTS is a number")
     });
@@ -103,36 +103,45 @@ async fn keeps_what_it_has_acknowledged(brokers: usize) {
     let mut cluster = Cluster::start(brokers).await;
     let client = cluster.client().await;
     let load = Load::start(&client, Cluster::TOPIC, &mut rng);
-    let (mut began, mut promises) = (Vec::new(), Promises::default());
+    let (mut started, mut checker) = (Vec::new(), Checker::default());
     for fault in Fault::CYCLE.into_iter().cycle().take(faults) {
         tokio::time::sleep(rng.random_range(Duration::ZERO..Duration::from_secs(1))).await;
-        began.push(fault.strike(&mut cluster, &mut promises, &mut rng).await);
+        started.push(fault.inject(&mut cluster, &mut checker, &mut rng).await);
     }
-    promises.merge(load.finish().await);
-    kept(&cluster, &client, promises, &began).await;
+    checker.merge(load.finish().await);
+    assert_acks_honoured(&cluster, &client, checker, &started).await;
 }
 
 /// Prints the acknowledgement gap after each of the given times, and asserts that all acknowledged
 /// records are intact.
-async fn kept(cluster: &Cluster, client: &Client, promises: Promises, began: &[Instant]) {
+async fn assert_acks_honoured(
+    cluster: &Cluster,
+    client: &Client,
+    checker: Checker,
+    started: &[Instant],
+) {
     let read = read_all(client, Cluster::TOPIC).await;
-    let mut silences = promises.silences(began);
+    let mut gaps = checker.ack_gaps(started);
     eprintln!(
-        "{} records acknowledged, {} read; a partition was silent for {silences:?}",
-        promises.acked_count(),
+        "{} records acknowledged, {} read; a partition was silent for {gaps:?}",
+        checker.acked_count(),
         read.len(),
     );
-    silences.sort();
-    if let Some(longest) = silences.last() {
-        let median = silences[silences.len() / 2];
+    gaps.sort();
+    if let Some(longest) = gaps.last() {
+        let median = gaps[gaps.len() / 2];
         eprintln!("median {median:?}, longest {longest:?}");
     }
-    let wrong = promises.faults(&read);
-    let first = &wrong[..wrong.len().min(10)];
-    assert!(wrong.is_empty(), "{} violations: {first:#?}", wrong.len());
+    let violations = checker.violations(&read);
+    let first = &violations[..violations.len().min(10)];
     assert!(
-        100 * began.len() < promises.acked_count(),
+        violations.is_empty(),
+        "{} violations: {first:#?}",
+        violations.len()
+    );
+    assert!(
+        100 * started.len() < checker.acked_count(),
         "there was hardly any load"
     );
-    cluster.copies_are_equal().await;
+    cluster.wait_replicas_equal().await;
 }

@@ -46,9 +46,9 @@ async fn a_move_obeys_its_rate_limit() {
         client.append("t", 0, None, vec![record]).await.unwrap();
     }
 
-    let began = Instant::now();
+    let started = Instant::now();
     run(&brokers[0], "cluster move t 0 --to 2 --yes --wait");
-    let took = began.elapsed();
+    let took = started.elapsed();
     // The initial burst and the last message of the 8 MiB are not throttled.
     assert!(took >= Duration::from_secs(5), "it took only {took:?}");
     assert_eq!(read_all(&client, "t").await.len(), RECORDS);
@@ -73,11 +73,11 @@ fn waiting_for_a_move_names_the_broker_that_is_down() {
         .stderr(File::create(&notes).unwrap());
     let mut waiting = Process::start(&mut command).unwrap();
     let notes = || fs::read_to_string(&notes).unwrap();
-    let patience = Duration::from_secs(40);
-    let named = waiting.wait_until(patience, || notes().contains("broker 3 is down"));
+    let timeout = Duration::from_secs(40);
+    let named = waiting.wait_until(timeout, || notes().contains("broker 3 is down"));
     assert!(named.is_ok(), "{named:?}: {}", notes());
 
     brokers[2].restart();
-    let ended = waiting.wait(patience);
-    assert!(ended.is_some_and(|it| it.success()), "{}", notes());
+    let status = waiting.wait(timeout);
+    assert!(status.is_some_and(|it| it.success()), "{}", notes());
 }

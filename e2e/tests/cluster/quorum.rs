@@ -6,8 +6,8 @@ use std::net::TcpStream;
 use headwater_e2e::{Broker, BrokerOptions, free_port};
 
 use crate::fixture::{run, start, wait_until_live};
+use crate::harness::{Cluster, WAIT};
 use crate::no_loss::{consume, produce, wait_for_isr};
-use crate::stage::{Cluster, WAIT};
 
 /// Connections that the internal listener accepts in addition to those of registered brokers.
 const INTERNAL_CONNECTIONS_MAX: usize = 256;
@@ -51,7 +51,7 @@ async fn a_stopping_leader_transfers_the_quorum_and_returns_on_another_port() {
     assert!(stopping.contains("the quorum state has changed"), "{log}");
     change_internal_port(leader);
     leader.restart();
-    cluster.whole().await;
+    cluster.wait_healthy().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -94,7 +94,7 @@ async fn the_first_broker_returns_on_another_port_after_all_were_killed() {
             scope.spawn(|| broker.restart());
         }
     });
-    cluster.whole().await;
+    cluster.wait_healthy().await;
 }
 
 #[test]

@@ -14,7 +14,7 @@ fn produce(broker: &Broker) {
     );
 }
 
-async fn in_sync(broker: &Broker, count: usize) {
+async fn wait_in_sync(broker: &Broker, count: usize) {
     let admin = broker.client().await.admin();
     let runtime = tokio::runtime::Handle::current();
     let list = || {
@@ -56,7 +56,7 @@ async fn a_broker_with_a_damaged_log_or_vote_rejoins_with_its_partitions() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs three broker processes, and is slow"]
-async fn one_survivor_of_three_becomes_a_whole_cluster_again() {
+async fn one_survivor_of_three_recovers_into_a_full_cluster() {
     let tier = tempfile::tempdir().unwrap();
     let url = format!("fs://{}", tier.path().display());
     let settings = [
@@ -66,7 +66,7 @@ async fn one_survivor_of_three_becomes_a_whole_cluster_again() {
     ];
     let (mut brokers, _secret) = start(3, &settings);
     run(&brokers[0], "topic create t --partitions 2");
-    in_sync(&brokers[0], 3).await;
+    wait_in_sync(&brokers[0], 3).await;
     produce(&brokers[0]);
     let mut survivor = brokers.remove(0);
     let dir = survivor.data_dir().display();
@@ -102,7 +102,7 @@ async fn one_survivor_of_three_becomes_a_whole_cluster_again() {
     );
     let command = plan["commands_for_replicas"][0].as_str().unwrap();
     run(&survivor, command.strip_prefix("headwater ").unwrap());
-    in_sync(&survivor, 3).await;
+    wait_in_sync(&survivor, 3).await;
     assert_eq!(read_all(&new[0].client().await, "t").await.len(), 600);
     assert!(!health(&new[0]).contains("TIER_"));
 }

@@ -8,11 +8,15 @@ const CHUNK_BYTES: usize = 1 << 20;
 
 /// Describes how the replicas in these directories differ, if they do. Segment boundaries may
 /// differ between brokers.
-pub(crate) fn difference(folders: &[PathBuf]) -> Option<String> {
-    let (first, others) = folders.split_first()?;
+pub(crate) fn difference(directories: &[PathBuf]) -> Option<String> {
+    let (first, others) = directories.split_first()?;
     others.iter().find_map(|other| {
-        let how = compare(first, other)?;
-        Some(format!("{} and {} {how}", first.display(), other.display()))
+        let difference = compare(first, other)?;
+        Some(format!(
+            "{} and {} {difference}",
+            first.display(),
+            other.display()
+        ))
     })
 }
 
@@ -43,8 +47,8 @@ fn compare(one: &Path, other: &Path) -> Option<String> {
 }
 
 /// Returns the first segment's name, which is its base offset, and a reader over all segments.
-fn records(folder: &Path) -> (String, Box<dyn Read>) {
-    let entries = fs::read_dir(folder).expect("the partition is there");
+fn records(directory: &Path) -> (String, Box<dyn Read>) {
+    let entries = fs::read_dir(directory).expect("the partition is there");
     let mut segments: Vec<PathBuf> = entries
         .map(|entry| entry.expect("the folder can be read").path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "log"))
@@ -64,28 +68,32 @@ mod tests {
     use super::*;
 
     fn copy(segments: &[(&str, &str)]) -> tempfile::TempDir {
-        let folder = tempfile::tempdir().unwrap();
-        fs::write(folder.path().join("00.index"), "an index is nobody's truth").unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        fs::write(
+            directory.path().join("00.index"),
+            "an index is nobody's truth",
+        )
+        .unwrap();
         for (name, bytes) in segments {
-            fs::write(folder.path().join(name), bytes).unwrap();
+            fs::write(directory.path().join(name), bytes).unwrap();
         }
-        folder
+        directory
     }
 
     #[track_caller]
     fn check(one: &[(&str, &str)], other: &[(&str, &str)], same: bool) {
         let copies = [copy(one), copy(other)];
-        let folders = copies.each_ref().map(|copy| copy.path().to_owned());
-        let difference = difference(&folders);
+        let directories = copies.each_ref().map(|copy| copy.path().to_owned());
+        let difference = difference(&directories);
         assert_eq!(difference.is_none(), same, "{difference:?}");
     }
 
     #[test]
-    fn copies_are_compared_by_what_their_segments_hold() {
-        let whole = [("00.log", "abcd")];
-        check(&whole, &[("00.log", "ab"), ("02.log", "cd")], true);
-        check(&whole, &[("00.log", "abxd")], false);
-        check(&whole, &[("00.log", "abc")], false);
-        check(&whole, &[("01.log", "abcd")], false);
+    fn replicas_are_compared_by_concatenated_segment_content() {
+        let reference = [("00.log", "abcd")];
+        check(&reference, &[("00.log", "ab"), ("02.log", "cd")], true);
+        check(&reference, &[("00.log", "abxd")], false);
+        check(&reference, &[("00.log", "abc")], false);
+        check(&reference, &[("01.log", "abcd")], false);
     }
 }

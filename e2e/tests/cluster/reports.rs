@@ -4,7 +4,7 @@ use headwater_e2e::{BrokerOptions, headwater, start_cluster};
 use headwater_wait::{Wait, observe};
 
 /// Repeats a command until its output contains `expected`. Returns whether that run succeeded.
-fn shows(endpoint: &str, line: &str, expected: &str) -> bool {
+fn wait_for_output(endpoint: &str, line: &str, expected: &str) -> bool {
     let output = Wait::seconds(40).every_ms(100).until_blocking(
         &format!("{expected:?} in `{line}`"),
         || {
@@ -31,22 +31,22 @@ fn one_broker_reports_on_all_and_names_those_that_are_down() {
     };
     let (mut brokers, _secret) = start_cluster(vec![options; 3]);
     let first = brokers[0].endpoint();
-    let shows = |line, expected| shows(&first, line, expected);
-    assert!(shows("cluster health", "✓ healthy"));
-    assert!(shows(
+    let prints = |line, expected| wait_for_output(&first, line, expected);
+    assert!(prints("cluster health", "✓ healthy"));
+    assert!(prints(
         "topic create t --partitions 3 --replication-factor 1",
         ""
     ));
-    assert!(shows(
+    assert!(prints(
         "perf produce --topic t --record-size 16KiB --count 600 --warm-up 0s",
         ""
     ));
-    assert!(shows("tier verify --quick", "of 3 partitions"));
+    assert!(prints("tier verify --quick", "of 3 partitions"));
     for partition in ["default/t/0", "default/t/1", "default/t/2"] {
-        assert!(shows("tier status", partition));
+        assert!(prints("tier status", partition));
     }
 
-    assert!(shows("quorum status", "2 of 3"));
+    assert!(prints("quorum status", "2 of 3"));
     let quorum = headwater(&brokers[1].endpoint(), &["quorum", "status", "-o", "json"]);
     let quorum: serde_json::Value = serde_json::from_slice(&quorum.stdout).unwrap();
     assert_eq!(quorum["view_of"], quorum["leader"], "{quorum}");
@@ -54,16 +54,16 @@ fn one_broker_reports_on_all_and_names_those_that_are_down() {
     assert!(third["last_contact_ms"].is_u64() && third["lag_entries"].is_u64());
 
     brokers[2].kill();
-    assert!(shows("quorum status", "broker 3 did not respond"));
-    assert!(!shows("cluster health", "NO_LEADER"));
-    shows("cluster health", "broker 3 did not respond");
-    shows("topic describe t -o json", "\"high_watermark\": null");
-    shows("tier status", "to upload     ?");
-    assert!(shows("tier verify", "of 3 partitions"));
+    assert!(prints("quorum status", "broker 3 did not respond"));
+    assert!(!prints("cluster health", "NO_LEADER"));
+    prints("cluster health", "broker 3 did not respond");
+    prints("topic describe t -o json", "\"high_watermark\": null");
+    prints("tier status", "to upload     ?");
+    assert!(prints("tier verify", "of 3 partitions"));
 
     brokers[1].kill();
-    assert!(!shows("tier verify", "partitions not checked: 3"));
-    shows("topic list", "without contact to the quorum");
-    shows("quorum status", "without contact to the quorum");
-    shows("quorum status", "    2              ?     ?");
+    assert!(!prints("tier verify", "partitions not checked: 3"));
+    prints("topic list", "without contact to the quorum");
+    prints("quorum status", "without contact to the quorum");
+    prints("quorum status", "    2              ?     ?");
 }

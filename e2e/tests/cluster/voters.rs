@@ -19,24 +19,26 @@ const DELAY: Duration = Duration::from_millis(200);
 async fn slow_relay(port: u16, target: String, is_open: watch::Receiver<bool>) {
     let listener = TcpListener::bind(("127.0.0.2", port)).await.unwrap();
     tokio::spawn(async move {
-        while let Ok((mut near, _)) = listener.accept().await {
+        while let Ok((mut client, _)) = listener.accept().await {
             let (target, is_open) = (target.clone(), is_open.clone());
             tokio::spawn(async move {
-                let mut far = TcpStream::connect(target).await.ok()?;
-                let ((mut requests, mut back), (mut responses, mut on)) =
-                    (near.split(), far.split());
+                let mut server = TcpStream::connect(target).await.ok()?;
+                let ((mut requests, mut to_client), (mut responses, mut to_server)) =
+                    (client.split(), server.split());
                 let forward = async {
                     let mut buffer = vec![0; 1 << 16];
                     while let Ok(count @ 1..) = requests.read(&mut buffer).await {
                         tokio::time::sleep(DELAY).await;
-                        if !*is_open.borrow() || on.write_all(&buffer[..count]).await.is_err() {
+                        if !*is_open.borrow()
+                            || to_server.write_all(&buffer[..count]).await.is_err()
+                        {
                             break;
                         }
                     }
                 };
                 tokio::select! {
                     () = forward => Some(()),
-                    _ = tokio::io::copy(&mut responses, &mut back) => None,
+                    _ = tokio::io::copy(&mut responses, &mut to_client) => None,
                 }
             });
         }

@@ -13,23 +13,23 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-use crate::stage::PARTITIONS;
+use crate::fixture::PARTITIONS;
 
 /// Maximum time that a client may produce no output.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(90);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// A client and its capabilities.
 pub(crate) struct KafkaClient {
     pub(crate) name: &'static str,
     /// Whether the client supports explicit record timestamps.
-    pub(crate) stamps: bool,
+    pub(crate) supports_timestamps: bool,
     /// Without idempotence, a retry may duplicate or reorder records.
     pub(crate) is_idempotent: bool,
 }
 
 /// A record that is passed to a client to produce.
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct Given {
+pub(crate) struct InputRecord {
     pub(crate) partition: u32,
     /// If `None`, the client sets the timestamp.
     pub(crate) timestamp: Option<i64>,
@@ -41,7 +41,7 @@ pub(crate) struct Given {
 /// The outcome of producing a record.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
-pub(crate) enum Answer {
+pub(crate) enum Delivery {
     Refused {
         key: String,
         error: String,
@@ -55,7 +55,7 @@ pub(crate) enum Answer {
 
 /// A record as a client consumed it.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
-pub(crate) struct Read {
+pub(crate) struct ConsumedRecord {
     pub(crate) partition: u32,
     pub(crate) offset: u64,
     pub(crate) timestamp: i64,
@@ -69,19 +69,21 @@ impl KafkaClient {
     pub(crate) const fn named(name: &'static str) -> KafkaClient {
         KafkaClient {
             name,
-            stamps: true,
+            supports_timestamps: true,
             is_idempotent: true,
         }
     }
 
     /// Returns small records, round-robin over all partitions. Their timestamps are 1 ms apart if
     /// the client supports timestamps.
-    pub(crate) fn records(&self, numbers: Range<u32>) -> Vec<Given> {
+    pub(crate) fn records(&self, numbers: Range<u32>) -> Vec<InputRecord> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
         let an_hour_ago = i64::try_from(now.as_millis()).unwrap() - 3_600_000;
-        let records = numbers.map(|number| Given {
+        let records = numbers.map(|number| InputRecord {
             partition: number % PARTITIONS,
-            timestamp: self.stamps.then_some(an_hour_ago + i64::from(number)),
+            timestamp: self
+                .supports_timestamps
+                .then_some(an_hour_ago + i64::from(number)),
             key: format!("key-{number}"),
             value: Some(format!("value {number}")),
             headers: BTreeMap::new(),
@@ -90,17 +92,17 @@ impl KafkaClient {
     }
 
     /// Starts a step.
-    pub(crate) fn start(&self, bootstrap: &str, words: &[&str]) -> Step {
+    pub(crate) fn start(&self, bootstrap: &str, args: &[&str]) -> Step {
         let scratch = tempfile::tempdir().unwrap();
-        let said = File::create(scratch.path().join(SAID)).unwrap();
+        let stderr = File::create(scratch.path().join(STDERR_FILE)).unwrap();
         let mut command = Command::new(repository().join("clients/kafka/run"));
         command
             .env("HEADWATER_KAFKA_CLIENTS", kafka_clients())
             .args([self.name, bootstrap])
-            .args(words)
+            .args(args)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(said);
+            .stderr(stderr);
         let mut process = Process::start(&mut command).unwrap();
         let input = process.take_input();
         let output = process.take_output().expect("it has a pipe");
@@ -112,7 +114,7 @@ impl KafkaClient {
             }
         });
         Step {
-            name: format!("{} {}", self.name, words.join(" ")),
+            name: format!("{} {}", self.name, args.join(" ")),
             process,
             input,
             lines,
@@ -121,13 +123,13 @@ impl KafkaClient {
     }
 
     /// Runs a step that takes no input, and returns all its output.
-    pub(crate) async fn run<T: DeserializeOwned>(&self, bootstrap: &str, words: &[&str]) -> Vec<T> {
-        self.start(bootstrap, words).finish().await
+    pub(crate) async fn run<T: DeserializeOwned>(&self, bootstrap: &str, args: &[&str]) -> Vec<T> {
+        self.start(bootstrap, args).finish().await
     }
 }
 
 /// Name of the file that captures a client's stderr.
-const SAID: &str = "said";
+const STDERR_FILE: &str = "said";
 
 /// A running client process. Killed on drop.
 pub(crate) struct Step {
@@ -140,7 +142,7 @@ pub(crate) struct Step {
 
 impl Step {
     /// Writes records to the client's stdin.
-    pub(crate) fn give(&mut self, records: &[Given]) {
+    pub(crate) fn send(&mut self, records: &[InputRecord]) {
         let input = self.input.as_mut().expect("it is not finished");
         for record in records {
             let line = serde_json::to_string(record).unwrap();
@@ -152,9 +154,9 @@ impl Step {
 
     /// Returns the next output line, or `None` once the client has exited.
     pub(crate) async fn next<T: DeserializeOwned>(&mut self) -> Option<T> {
-        let line = match tokio::time::timeout(PATIENCE, self.lines.recv()).await {
+        let line = match tokio::time::timeout(TIMEOUT, self.lines.recv()).await {
             Ok(line) => line?,
-            Err(_) => self.fail(&format!("printed nothing for {PATIENCE:?}")),
+            Err(_) => self.fail(&format!("printed nothing for {TIMEOUT:?}")),
         };
         let read = serde_json::from_str(&line);
         Some(read.unwrap_or_else(|error| self.fail(&format!("printed {line}: {error}"))))
@@ -162,12 +164,12 @@ impl Step {
 
     /// The next `count` lines.
     pub(crate) async fn take<T: DeserializeOwned>(&mut self, count: usize) -> Vec<T> {
-        let mut shown = Vec::new();
-        while shown.len() < count {
+        let mut output = Vec::new();
+        while output.len() < count {
             let line = self.next().await;
-            shown.push(line.unwrap_or_else(|| self.fail("exited too early")));
+            output.push(line.unwrap_or_else(|| self.fail("exited too early")));
         }
-        shown
+        output
     }
 
     /// Kills it and returns its remaining lines.
@@ -177,19 +179,19 @@ impl Step {
     }
 
     async fn remaining<T: DeserializeOwned>(&mut self) -> Vec<T> {
-        let mut shown = Vec::new();
+        let mut output = Vec::new();
         while let Some(line) = self.next().await {
-            shown.push(line);
+            output.push(line);
         }
-        shown
+        output
     }
 
     /// Closes the client's stdin and returns its remaining output. It must exit successfully.
     pub(crate) async fn finish<T: DeserializeOwned>(mut self) -> Vec<T> {
         self.input = None;
-        let shown = self.remaining().await;
-        match self.process.wait(PATIENCE) {
-            Some(status) if status.success() => shown,
+        let output = self.remaining().await;
+        match self.process.wait(TIMEOUT) {
+            Some(status) if status.success() => output,
             Some(status) => self.fail(&format!("exited with {status}")),
             None => self.fail("closed its output but did not exit"),
         }
@@ -204,7 +206,7 @@ impl Drop for Step {
     #[expect(clippy::print_stderr, reason = "a failed test shows the client's log")]
     fn drop(&mut self) {
         if std::thread::panicking() {
-            let log = std::fs::read(self.scratch.path().join(SAID)).unwrap_or_default();
+            let log = std::fs::read(self.scratch.path().join(STDERR_FILE)).unwrap_or_default();
             eprintln!("log of {}:\n{}", self.name, String::from_utf8_lossy(&log));
         }
     }

@@ -6,11 +6,11 @@ use headwater_e2e::{Broker, BrokerOptions, free_port, start_cluster};
 use headwater_wait::{Wait, observe};
 use tempfile::TempDir;
 
-use crate::client::{KafkaClient, PATIENCE, Step};
-use crate::stage::{PARTITIONS, TOPIC};
+use crate::client::{KafkaClient, Step, TIMEOUT};
+use crate::fixture::{PARTITIONS, TOPIC};
 
 pub(crate) const GROUP: &str = "billing";
-pub(crate) const WAIT: Wait = Wait::up_to(PATIENCE);
+pub(crate) const WAIT: Wait = Wait::up_to(TIMEOUT);
 
 pub(crate) struct Cluster {
     /// The broker at index 0 has id 1.

@@ -4,10 +4,10 @@ use headwater_client::{Position, ResetTo};
 use headwater_e2e::{free_port, headwater};
 use headwater_wait::observe;
 
-use crate::client::{KafkaClient, Read, Step};
+use crate::client::{ConsumedRecord, KafkaClient, Step};
 use crate::cluster::{Cluster, GROUP, WAIT};
+use crate::fixture::{PARTITIONS, TOPIC};
 use crate::proxy::{Fault, Proxy};
-use crate::stage::{PARTITIONS, TOPIC};
 
 /// Records per partition in each round.
 const ROUND: u64 = 10;
@@ -90,7 +90,7 @@ impl Member {
     async fn catch_up(&mut self, cluster: &Cluster, end: u64) {
         self.committed_offsets(cluster).await;
         while self.next.iter().any(|next| *next < end) {
-            let read: Read = self.step.take(1).await.remove(0);
+            let read: ConsumedRecord = self.step.take(1).await.remove(0);
             let next = &mut self.next[read.partition as usize];
             assert!(read.offset <= *next, "it skipped offset {next}: {read:?}");
             assert!(

@@ -2,40 +2,40 @@
 
 use serde_json::{Value, json};
 
-use crate::client::{KafkaClient, Read};
-use crate::stage::{Stage, TOPIC};
+use crate::client::{ConsumedRecord, KafkaClient};
+use crate::fixture::{Fixture, TOPIC};
 
 const KAFKAJS: KafkaClient = KafkaClient::named("kafkajs");
 
 /// Produces five records to partition 0, which the group `billing` consumes and commits.
-async fn consumed() -> (Stage, Vec<Read>) {
-    let stage = Stage::new().await;
+async fn consumed() -> (Fixture, Vec<ConsumedRecord>) {
+    let fixture = Fixture::new().await;
     let mut records = KAFKAJS.records(0..10);
     records.retain(|record| record.partition == 0);
-    let sent = stage.produce(&KAFKAJS, "none", &records).await;
-    assert_eq!(consume(&stage).await, sent);
-    (stage, sent)
+    let sent = fixture.produce(&KAFKAJS, "none", &records).await;
+    assert_eq!(consume(&fixture).await, sent);
+    (fixture, sent)
 }
 
-async fn consume(stage: &Stage) -> Vec<Read> {
-    let words = ["group", TOPIC, "5", "billing"];
-    KAFKAJS.run(&stage.bootstrap, &words).await
+async fn consume(fixture: &Fixture) -> Vec<ConsumedRecord> {
+    let args = ["group", TOPIC, "5", "billing"];
+    KAFKAJS.run(&fixture.bootstrap, &args).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the clients that clients/kafka/install installs"]
 async fn reset_offsets_rewinds_a_group() {
-    let (stage, sent) = consumed().await;
-    let words = ["reset", TOPIC, "billing"];
-    let shown: Vec<Value> = KAFKAJS.run(&stage.bootstrap, &words).await;
-    assert_eq!(shown, [json!({"offsets": [-2, -2]})]);
-    assert_eq!(consume(&stage).await, sent);
+    let (fixture, sent) = consumed().await;
+    let args = ["reset", TOPIC, "billing"];
+    let output: Vec<Value> = KAFKAJS.run(&fixture.bootstrap, &args).await;
+    assert_eq!(output, [json!({"offsets": [-2, -2]})]);
+    assert_eq!(consume(&fixture).await, sent);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the clients that clients/kafka/install installs"]
 async fn a_seek_to_the_beginning_rewinds_a_member() {
-    let (stage, sent) = consumed().await;
-    let mut member = KAFKAJS.start(&stage.bootstrap, &["follow", TOPIC, "billing", "-2"]);
-    assert_eq!(member.take::<Read>(sent.len()).await, sent);
+    let (fixture, sent) = consumed().await;
+    let mut member = KAFKAJS.start(&fixture.bootstrap, &["follow", TOPIC, "billing", "-2"]);
+    assert_eq!(member.take::<ConsumedRecord>(sent.len()).await, sent);
 }

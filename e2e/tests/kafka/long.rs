@@ -3,15 +3,15 @@
 use headwater_client::types::TopicConfig;
 use headwater_wait::observe;
 
-use crate::client::{Answer, KafkaClient, Read, Step};
+use crate::client::{ConsumedRecord, Delivery, KafkaClient, Step};
 use crate::cluster::{Cluster, GROUP, WAIT};
-use crate::stage::{PARTITIONS, TOPIC};
+use crate::fixture::{PARTITIONS, TOPIC};
 
 const LIBRDKAFKA: KafkaClient = KafkaClient::named("librdkafka");
 
 async fn assert_stored(producer: &mut Step, count: usize) {
-    for answer in producer.take(count).await {
-        assert!(matches!(answer, Answer::Stored { .. }), "{answer:?}");
+    for response in producer.take(count).await {
+        assert!(matches!(response, Delivery::Stored { .. }), "{response:?}");
     }
 }
 
@@ -32,7 +32,7 @@ async fn stops_and_kills_cause_no_loss_no_duplicate_and_no_rebalance() {
     let mut producer = LIBRDKAFKA.start(&cluster.bootstrap, &["produce", TOPIC, "none"]);
     for round in 0..7 {
         let records = LIBRDKAFKA.records(round * ROUND..(round + 1) * ROUND);
-        producer.give(&records);
+        producer.send(&records);
         // Stops each broker, kills each, and then kills all.
         if round < 6 {
             let broker = &mut cluster.brokers[round as usize % 3];
@@ -48,7 +48,7 @@ async fn stops_and_kills_cause_no_loss_no_duplicate_and_no_rebalance() {
         assert_stored(&mut producer, records.len()).await;
         // Each member has one of the two partitions.
         for member in &mut members {
-            let read: Vec<Read> = member.take(records.len() / 2).await;
+            let read: Vec<ConsumedRecord> = member.take(records.len() / 2).await;
             let sent = records
                 .iter()
                 .filter(|it| it.partition == read[0].partition);
@@ -72,17 +72,19 @@ async fn one_member_reads_and_commits_1500_partitions() {
         record.partition = partition;
     }
     let mut producer = LIBRDKAFKA.start(&cluster.bootstrap, &["produce", "wide", "none"]);
-    producer.give(&records);
+    producer.send(&records);
     assert_stored(&mut producer, 1_500).await;
-    let words = ["group", "wide", "1500", GROUP];
-    LIBRDKAFKA.run::<Read>(&cluster.bootstrap, &words).await;
+    let args = ["group", "wide", "1500", GROUP];
+    LIBRDKAFKA
+        .run::<ConsumedRecord>(&cluster.bootstrap, &args)
+        .await;
     assert_eq!(cluster.committed().await, [1; 1_500]);
 }
 
 /// franz-go rebalances cooperatively by default.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the clients that clients/kafka/install installs"]
-async fn cooperative_members_that_join_in_turn_read_nothing_twice() {
+async fn cooperative_members_that_join_one_by_one_read_nothing_twice() {
     let cluster = Cluster::start().await;
     let admin = cluster.client.admin();
     admin.add_partitions(TOPIC, 4).await.unwrap();
@@ -99,7 +101,7 @@ async fn cooperative_members_that_join_in_turn_read_nothing_twice() {
     }
     let mut positions = Vec::new();
     for member in members {
-        let read: Vec<Read> = member.kill().await;
+        let read: Vec<ConsumedRecord> = member.kill().await;
         assert_ne!(read, []);
         positions.extend(read.iter().map(|it| (it.partition, it.offset)));
     }
@@ -121,18 +123,18 @@ async fn clients_follow_a_topic_that_is_recreated_after_leader_changes() {
         cluster.brokers[index].restart();
         cluster.wait_until_in_sync().await;
     }
-    producer.give(&plain.records(0..20));
+    producer.send(&plain.records(0..20));
     assert_stored(&mut producer, 20).await;
-    member.take::<Read>(20).await;
+    member.take::<ConsumedRecord>(20).await;
     wait_until_committed(&cluster, &[10; PARTITIONS as usize]).await;
 
     let admin = cluster.client.admin();
     admin.delete_topic(TOPIC, None).await.unwrap();
     cluster.create_topic().await;
     let records = plain.records(20..29);
-    producer.give(&records);
+    producer.send(&records);
     assert_stored(&mut producer, 9).await;
-    let mut read: Vec<Read> = member.take(9).await;
+    let mut read: Vec<ConsumedRecord> = member.take(9).await;
     read.sort_by_key(|it| it.timestamp);
     let sent: Vec<_> = records.iter().map(|it| &it.key).collect();
     assert_eq!(read.iter().map(|it| &it.key).collect::<Vec<_>>(), sent);
@@ -144,19 +146,21 @@ async fn a_deleted_group_stays_deleted_when_all_brokers_are_killed() {
     let mut cluster = Cluster::start().await;
     cluster.produce(PARTITIONS, 1).await;
     for group in [GROUP, "deleted"] {
-        let words = ["group", TOPIC, "2", group];
-        LIBRDKAFKA.run::<Read>(&cluster.bootstrap, &words).await;
+        let args = ["group", TOPIC, "2", group];
+        LIBRDKAFKA
+            .run::<ConsumedRecord>(&cluster.bootstrap, &args)
+            .await;
     }
     let admin = cluster.client.admin();
     admin.delete_group("deleted").await.unwrap();
     cluster.kill_and_restart_all().await;
     assert_eq!(cluster.committed().await, [1, 1]);
-    let words = ["group", TOPIC, "2", "deleted"];
+    let args = ["group", TOPIC, "2", "deleted"];
     let groups = WAIT.until("all coordinators respond", async || {
         admin.list_groups(None).await
     });
     let names: Vec<String> = groups.await.into_iter().map(|it| it.name).collect();
     assert_eq!(names, [GROUP]);
-    let read: Vec<Read> = LIBRDKAFKA.run(&cluster.bootstrap, &words).await;
+    let read: Vec<ConsumedRecord> = LIBRDKAFKA.run(&cluster.bootstrap, &args).await;
     assert_eq!(read.iter().map(|it| it.offset).collect::<Vec<_>>(), [0, 0]);
 }

@@ -4,11 +4,11 @@
 mod client;
 mod cluster;
 mod failover;
+mod fixture;
 mod kafkajs_offsets;
 mod long;
 mod proxy;
 mod scenarios;
-mod stage;
 mod tour;
 
 use client::KafkaClient;
@@ -24,7 +24,7 @@ macro_rules! matrix {
             matrix!(@tests scenarios:
                 records_round_trip
                 a_one_mebibyte_record_round_trips
-                a_record_over_the_limit_is_refused
+                a_record_over_the_limit_is_rejected
                 a_group_resumes_at_its_committed_offsets
                 a_leaving_members_partitions_are_reassigned
                 a_killed_broker_loses_nothing
@@ -80,7 +80,7 @@ matrix! {
         a_transaction_is_refused a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     // It reports deliveries only when its input ends or its buffer is full.
-    kcat: KafkaClient { stamps: false, ..KafkaClient::named("kcat") }, [
+    kcat: KafkaClient { supports_timestamps: false, ..KafkaClient::named("kcat") }, [
         a_lost_response_causes_no_duplicate a_transaction_is_refused
     ], [];
     librdkafka: KafkaClient::named("librdkafka"), [

@@ -9,14 +9,14 @@ use headwater_e2e::free_port;
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
-use crate::client::{Answer, KafkaClient, PATIENCE, Read};
+use crate::client::{ConsumedRecord, Delivery, KafkaClient, TIMEOUT};
+use crate::fixture::{self, Fixture, PARTITIONS, TOPIC, sorted};
 use crate::proxy::{Fault, Proxy};
-use crate::stage::{self, PARTITIONS, Stage, TOPIC, sorted};
 
 const CODECS: [&str; 5] = ["none", "gzip", "snappy", "lz4", "zstd"];
 
 pub(crate) async fn records_round_trip(client: &KafkaClient) {
-    let stage = Stage::new().await;
+    let fixture = Fixture::new().await;
     let mut sent = Vec::new();
     for (codec, start) in CODECS.iter().zip((0..).step_by(10)) {
         let mut records = client.records(start..start + 10);
@@ -27,10 +27,10 @@ pub(crate) async fn records_round_trip(client: &KafkaClient) {
         records[2].headers = headers
             .map(|(name, value)| (name.into(), value.into()))
             .into();
-        sent.extend(stage.produce(client, codec, &records).await);
+        sent.extend(fixture.produce(client, codec, &records).await);
     }
     let codecs = CODECS.iter().map(|codec| (*codec).to_owned());
-    assert_eq!(compressions(&stage.client).await, codecs.collect());
+    assert_eq!(compressions(&fixture.client).await, codecs.collect());
     // From the start, then from the middle of a batch.
     for since in [sent[0].timestamp, sent[sent.len() / 2 + 3].timestamp] {
         let sent = sorted(sent.clone());
@@ -39,11 +39,11 @@ pub(crate) async fn records_round_trip(client: &KafkaClient) {
             let earlier = records.iter().take_while(|record| record.timestamp < since);
             &records[earlier.count()..]
         });
-        let wanted: Vec<Read> = later.cloned().collect();
-        let (count, since) = (wanted.len().to_string(), since.to_string());
-        let words = ["read", TOPIC, &count, &since];
-        let read = client.run(&stage.bootstrap, &words).await;
-        assert_eq!(sorted(read), wanted);
+        let expected: Vec<ConsumedRecord> = later.cloned().collect();
+        let (count, since) = (expected.len().to_string(), since.to_string());
+        let args = ["read", TOPIC, &count, &since];
+        let read = client.run(&fixture.bootstrap, &args).await;
+        assert_eq!(sorted(read), expected);
     }
 }
 
@@ -60,52 +60,61 @@ async fn compressions(client: &Client) -> BTreeSet<String> {
 }
 
 pub(crate) async fn a_one_mebibyte_record_round_trips(client: &KafkaClient) {
-    let stage = Stage::new().await;
+    let fixture = Fixture::new().await;
     let mut records = client.records(0..3);
     records[1].value = Some("x".repeat(1 << 20));
-    let sent = stage.produce(client, "none", &records).await;
-    let words = ["read", TOPIC, "3", "0"];
-    let read = client.run(&stage.bootstrap, &words).await;
+    let sent = fixture.produce(client, "none", &records).await;
+    let args = ["read", TOPIC, "3", "0"];
+    let read = client.run(&fixture.bootstrap, &args).await;
     assert!(sorted(read) == sorted(sent), "what is read differs");
 }
 
-pub(crate) async fn a_record_over_the_limit_is_refused(client: &KafkaClient) {
+pub(crate) async fn a_record_over_the_limit_is_rejected(client: &KafkaClient) {
     const STRICT: &str = "strict";
-    let stage = Stage::new().await;
-    let (admin, limits) = (stage.client.admin(), TopicConfig::default());
+    let fixture = Fixture::new().await;
+    let (admin, limits) = (fixture.client.admin(), TopicConfig::default());
     let created = admin.create_topic(STRICT, PARTITIONS, limits, false);
     created.await.unwrap();
     let mut records = client.records(0..1);
     // Larger than the topic's default limit, but within the clients' limits.
     records[0].value = Some("x".repeat(3 << 19));
-    let mut step = client.start(&stage.bootstrap, &["produce", STRICT, "none"]);
-    step.give(&records);
+    let mut step = client.start(&fixture.bootstrap, &["produce", STRICT, "none"]);
+    step.send(&records);
     match &step.finish().await[..] {
-        [Answer::Refused { key, error }] => {
+        [Delivery::Refused { key, error }] => {
             assert_eq!(*key, records[0].key);
             assert!(error.to_lowercase().contains("large"), "{error}");
         }
-        answers => panic!("it should have been refused: {answers:?}"),
+        responses => panic!("it should have been refused: {responses:?}"),
     }
 }
 
 pub(crate) async fn a_group_resumes_at_its_committed_offsets(client: &KafkaClient) {
-    let stage = Stage::new().await;
+    let fixture = Fixture::new().await;
     let records = client.records(0..100);
-    let sent = stage.produce(client, "none", &records).await;
-    let mut read: Vec<Read> = Vec::new();
+    let sent = fixture.produce(client, "none", &records).await;
+    let mut read: Vec<ConsumedRecord> = Vec::new();
     for (count, committed) in [("30", 30), ("70", 100)] {
-        let words = ["group", TOPIC, count, "billing"];
-        read.extend(client.run::<Read>(&stage.bootstrap, &words).await);
-        let offsets = stage.client.admin().group_offsets("billing").await.unwrap();
+        let args = ["group", TOPIC, count, "billing"];
+        read.extend(
+            client
+                .run::<ConsumedRecord>(&fixture.bootstrap, &args)
+                .await,
+        );
+        let offsets = fixture
+            .client
+            .admin()
+            .group_offsets("billing")
+            .await
+            .unwrap();
         assert_eq!(offsets.iter().map(|it| it.offset).sum::<i64>(), committed);
     }
     assert_eq!(sorted(read), sorted(sent));
 }
 
 pub(crate) async fn a_leaving_members_partitions_are_reassigned(client: &KafkaClient) {
-    let stage = Stage::new().await;
-    let producer = stage.client.producer(ProducerConfig::new()).unwrap();
+    let fixture = Fixture::new().await;
+    let producer = fixture.client.producer(ProducerConfig::new()).unwrap();
     let mut traffic = JoinSet::new();
     traffic.spawn(async move {
         for partition in (0..PARTITIONS).cycle() {
@@ -116,26 +125,29 @@ pub(crate) async fn a_leaving_members_partitions_are_reassigned(client: &KafkaCl
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     });
-    let group = |count| client.start(&stage.bootstrap, &["group", TOPIC, count, "crew"]);
-    let mut stays = group("1000000000");
-    stays.next::<Read>().await.expect("it reads alone");
-    assert_eq!(group("1").finish::<Read>().await.len(), 1);
+    let group = |count| client.start(&fixture.bootstrap, &["group", TOPIC, count, "crew"]);
+    let mut survivor = group("1000000000");
+    survivor
+        .next::<ConsumedRecord>()
+        .await
+        .expect("it reads alone");
+    assert_eq!(group("1").finish::<ConsumedRecord>().await.len(), 1);
     // The remaining member resumes both partitions, including the one that was revoked from it.
-    let partitions = stage.client.admin().list_partitions(TOPIC).await.unwrap();
+    let partitions = fixture.client.admin().list_partitions(TOPIC).await.unwrap();
     let ends = partitions
         .iter()
         .map(|it| (it.partition as u32, it.high_watermark as u64));
     let mut ends: BTreeMap<_, _> = ends.collect();
-    let deadline = Instant::now() + PATIENCE;
+    let deadline = Instant::now() + TIMEOUT;
     while !ends.is_empty() {
         assert!(Instant::now() < deadline, "it does not reach {ends:?}");
-        let read: Read = stays.next().await.expect("it keeps reading");
+        let read: ConsumedRecord = survivor.next().await.expect("it keeps reading");
         ends.retain(|partition, end| *partition != read.partition || read.offset < *end);
     }
 }
 
 pub(crate) async fn topics_can_be_administered(client: &KafkaClient) {
-    let stage = Stage::new().await;
+    let fixture = Fixture::new().await;
     let week_ms = "604800000";
     let expected = [
         json!({"partitions": 2, "max.message.bytes": "2000000", "retention.ms": week_ms}),
@@ -143,41 +155,45 @@ pub(crate) async fn topics_can_be_administered(client: &KafkaClient) {
         json!({"exists": false}),
     ];
     // A client that knows several brokers may query one that has not applied its change yet.
-    let attempts = if stage::shows_all_brokers() { 10 } else { 1 };
-    let mut shown: Vec<Value> = Vec::new();
+    let attempts = if fixture::advertises_all_brokers() {
+        10
+    } else {
+        1
+    };
+    let mut output: Vec<Value> = Vec::new();
     for attempt in 0..attempts {
         let topic = format!("invoices-{attempt}");
-        shown = client.run(&stage.bootstrap, &["admin", &topic]).await;
-        if shown == expected {
+        output = client.run(&fixture.bootstrap, &["admin", &topic]).await;
+        if output == expected {
             break;
         }
     }
-    assert_eq!(shown, expected);
+    assert_eq!(output, expected);
 }
 
 pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
-    let mut stage = Stage::new().await;
+    let mut fixture = Fixture::new().await;
     let (first, records) = (client.records(0..100), client.records(100..3_000));
-    let mut sent = stage.produce(client, "none", &first).await;
-    let mut reader = client.start(&stage.bootstrap, &["read", TOPIC, "3000", "0"]);
+    let mut sent = fixture.produce(client, "none", &first).await;
+    let mut reader = client.start(&fixture.bootstrap, &["read", TOPIC, "3000", "0"]);
     // Some clients do not retry the lookup of their first offsets, so the kill waits for the first record.
-    let mut read: Vec<Read> = vec![reader.next().await.expect("it reads")];
+    let mut read: Vec<ConsumedRecord> = vec![reader.next().await.expect("it reads")];
 
-    let consumer = stage.client.consumer().topic(TOPIC, Position::Latest);
+    let consumer = fixture.client.consumer().topic(TOPIC, Position::Latest);
     let mut arrivals = consumer.build().await.unwrap();
-    let mut step = client.start(&stage.bootstrap, &["produce", TOPIC, "none"]);
+    let mut step = client.start(&fixture.bootstrap, &["produce", TOPIC, "none"]);
     let (before, after) = records.split_at(2_600);
-    step.give(before);
+    step.send(before);
     arrivals.next_batch().await.unwrap();
-    stage.broker.kill();
+    fixture.broker.kill();
     // A client may take no input while the broker is down, so the restart must not wait for the pipe.
     std::thread::scope(|scope| {
-        scope.spawn(|| step.give(after));
-        stage.broker.restart();
+        scope.spawn(|| step.send(after));
+        fixture.broker.restart();
     });
 
-    sent.extend(stage.stored(&records, step.finish().await).await);
-    let stored = stage.read_all().await;
+    sent.extend(fixture.assert_stored(&records, step.finish().await).await);
+    let stored = fixture.read_all().await;
     if client.is_idempotent {
         assert_eq!(stored.len(), sent.len(), "one copy of each");
         for partition in 0..PARTITIONS {
@@ -201,19 +217,21 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
 
 /// The producer continues its sequence in a partition that has never seen it.
 pub(crate) async fn a_producer_survives_a_recreated_topic(client: &KafkaClient) {
-    let stage = Stage::new().await;
-    let mut step = client.start(&stage.bootstrap, &["produce", TOPIC, "none"]);
+    let fixture = Fixture::new().await;
+    let mut step = client.start(&fixture.bootstrap, &["produce", TOPIC, "none"]);
     let (before, after) = (client.records(0..4), client.records(4..10));
-    step.give(&before);
-    stage.stored(&before, step.take(before.len()).await).await;
+    step.send(&before);
+    fixture
+        .assert_stored(&before, step.take(before.len()).await)
+        .await;
 
-    let admin = stage.client.admin();
+    let admin = fixture.client.admin();
     admin.delete_topic(TOPIC, None).await.unwrap();
     let created = admin.create_topic(TOPIC, PARTITIONS, TopicConfig::default(), false);
     created.await.unwrap();
-    step.give(&after);
-    let sent = stage.stored(&after, step.finish().await).await;
-    assert_eq!(sorted(stage.read_all().await), sorted(sent));
+    step.send(&after);
+    let sent = fixture.assert_stored(&after, step.finish().await).await;
+    assert_eq!(sorted(fixture.read_all().await), sorted(sent));
 }
 
 pub(crate) async fn a_lost_response_causes_no_duplicate(client: &KafkaClient) {
@@ -222,30 +240,30 @@ pub(crate) async fn a_lost_response_causes_no_duplicate(client: &KafkaClient) {
         format!("listen.kafka=127.0.0.1:{broker_port}"),
         format!("listen.kafka_advertised=127.0.0.1:{port}"),
     ];
-    let stage = Stage::alone(port, settings).await;
+    let fixture = Fixture::single_broker(port, settings).await;
     let proxy = Proxy::start(port, broker_port, Fault::DropProduceResponse).await;
     let mut records = client.records(0..10);
     // A client that sets timestamps itself may set new ones on a retry.
     records
         .iter_mut()
         .for_each(|record| record.timestamp = None);
-    let sent = stage.produce(client, "none", &records).await;
+    let sent = fixture.produce(client, "none", &records).await;
     assert!(proxy.is_triggered());
-    assert_eq!(stage.read_all().await.len(), sent.len());
+    assert_eq!(fixture.read_all().await.len(), sent.len());
 }
 
 /// The rejection must not be retriable. A client that retries reports a timeout or nothing at all.
-pub(crate) async fn a_transaction_is_refused(client: &KafkaClient) {
-    let stage = Stage::new().await;
-    let shown: Vec<Value> = client.run(&stage.bootstrap, &["transact", TOPIC]).await;
-    let error = shown.first().expect("it fails")["error"].to_string();
+pub(crate) async fn a_transaction_is_rejected(client: &KafkaClient) {
+    let fixture = Fixture::new().await;
+    let output: Vec<Value> = client.run(&fixture.bootstrap, &["transact", TOPIC]).await;
+    let error = output.first().expect("it fails")["error"].to_string();
     let expected = match client.name {
         // It replaces the broker's error with its own.
         "kafkajs" => "failed to find group coordinator",
         _ => "authoriz",
     };
     assert!(error.to_lowercase().contains(expected), "{error}");
-    let log = stage.logs();
+    let log = fixture.logs();
     assert!(log.contains("transactions are not supported"), "{log}");
-    assert_eq!(stage.read_all().await, []);
+    assert_eq!(fixture.read_all().await, []);
 }

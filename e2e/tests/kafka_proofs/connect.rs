@@ -15,8 +15,8 @@ fn a_file_is_copied_across_restarts_of_broker_and_worker() {
     crate::require_installed();
     let mut headwater = Headwater::start(&[]);
     headwater.create("lines", 1);
-    let folder = tempfile::tempdir().unwrap();
-    let [source, sink] = ["source", "sink"].map(|name| folder.path().join(name));
+    let directory = tempfile::tempdir().unwrap();
+    let [source, sink] = ["source", "sink"].map(|name| directory.path().join(name));
     let bootstrap = headwater.bootstrap.clone();
     let mut worker = Worker::new(
         &bootstrap,

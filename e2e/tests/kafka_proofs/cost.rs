@@ -7,7 +7,7 @@ use crate::job::{Job, tool};
 use crate::servers::{Apache, Headwater};
 
 /// The options of Kafka's start script.
-const SERVER_JVM: &str = "-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 \
+const SERVER_JVM_OPTIONS: &str = "-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 \
     -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15";
 /// Records of 1 KiB per second.
 const RATE: u64 = 5_000;
@@ -25,14 +25,14 @@ fn headwater_needs_less_cpu_and_memory_than_kafka() {
     crate::require_installed();
     for (durability, flush) in [("replicated", ""), ("fsync", "--config flush.messages=1")] {
         let headwater = Headwater::start(&[&format!("topics.durability={durability}")]);
-        let ours = measure(&headwater.bootstrap, headwater.broker.pid(), "");
+        let headwater_cost = measure(&headwater.bootstrap, headwater.broker.pid(), "");
         drop(headwater);
-        let apache = Apache::start(SERVER_JVM);
-        let theirs = measure(&apache.bootstrap, apache.server.pid(), flush);
-        eprintln!("{durability}:\n  Headwater {ours:.2?}\n  Kafka     {theirs:.2?}");
-        assert!(ours.produce_us < theirs.produce_us);
-        assert!(ours.consume_us < theirs.consume_us);
-        assert!(ours.resident_mib < theirs.resident_mib);
+        let apache = Apache::start(SERVER_JVM_OPTIONS);
+        let kafka_cost = measure(&apache.bootstrap, apache.server.pid(), flush);
+        eprintln!("{durability}:\n  Headwater {headwater_cost:.2?}\n  Kafka     {kafka_cost:.2?}");
+        assert!(headwater_cost.produce_us < kafka_cost.produce_us);
+        assert!(headwater_cost.consume_us < kafka_cost.consume_us);
+        assert!(headwater_cost.resident_mib < kafka_cost.resident_mib);
     }
 }
 

@@ -32,7 +32,7 @@ fn differs(client: &str, step: &str) -> bool {
 
 #[test]
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
-fn only_the_documented_answers_differ() {
+fn only_the_documented_responses_differ() {
     crate::require_installed();
     let apache = Apache::start(QUICK_JVM);
     let headwater =
@@ -45,13 +45,16 @@ fn only_the_documented_answers_differ() {
             kcat(bootstrap, &format!("-P -t {client} -K:"), "first:record\n");
         }
         for (step, words, input) in steps(client) {
-            let [ours, theirs] = servers.map(|bootstrap| output(client, bootstrap, &words, &input));
-            if ours != theirs {
-                eprintln!("{client}, {step}:\n  Headwater: {ours}\n  Kafka:     {theirs}");
+            let [headwater_output, kafka_output] =
+                servers.map(|bootstrap| output(client, bootstrap, &words, &input));
+            if headwater_output != kafka_output {
+                eprintln!(
+                    "{client}, {step}:\n  Headwater: {headwater_output}\n  Kafka:     {kafka_output}"
+                );
             }
             // Kafka acknowledges a topic change before its metadata reflects it, so this step
             // differs in some runs.
-            if step != "admin" && (ours != theirs) != differs(client, step) {
+            if step != "admin" && (headwater_output != kafka_output) != differs(client, step) {
                 unexpected.push((client, step));
             }
         }

@@ -11,11 +11,11 @@ use headwater_wait::Wait;
 use tempfile::TempDir;
 
 /// Timeout for one step of a program.
-const PATIENCE: Duration = Duration::from_secs(240);
+const STEP_TIMEOUT: Duration = Duration::from_secs(240);
 /// Interval between checks of a condition, each of which may start a process.
 const CHECK_INTERVAL_MS: u64 = 500;
 /// Lines of each output stream that a failed test prints.
-const LINES_SHOWN: usize = 40;
+const TAIL_LINES: usize = 40;
 
 /// JVM options for a fast start.
 pub(crate) const QUICK_JVM: &str = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC";
@@ -33,8 +33,8 @@ pub(crate) fn java(options: &str, line: &str) -> Command {
 }
 
 /// Writes a properties file into a directory and returns its path.
-pub(crate) fn properties(folder: &Path, text: &str) -> PathBuf {
-    let path = folder.join("program.properties");
+pub(crate) fn properties(directory: &Path, text: &str) -> PathBuf {
+    let path = directory.join("program.properties");
     fs::write(&path, text).unwrap();
     path
 }
@@ -67,13 +67,13 @@ impl Job {
 
     /// Waits until a condition holds. Panics if the program exits first.
     #[track_caller]
-    pub(crate) fn until(&mut self, what: &str, mut holds: impl FnMut(&Job) -> bool) {
-        let wait = Wait::up_to(PATIENCE).every_ms(CHECK_INTERVAL_MS);
-        wait.until_blocking(what, || {
-            let is_done = holds(self);
+    pub(crate) fn until(&mut self, description: &str, mut condition: impl FnMut(&Job) -> bool) {
+        let wait = Wait::up_to(STEP_TIMEOUT).every_ms(CHECK_INTERVAL_MS);
+        wait.until_blocking(description, || {
+            let is_done = condition(self);
             if !is_done {
-                let ended = self.process.wait(Duration::ZERO);
-                assert_eq!(ended, None, "the program ended before: {what}");
+                let status = self.process.wait(Duration::ZERO);
+                assert_eq!(status, None, "the program ended before: {description}");
             }
             is_done
         });
@@ -81,12 +81,12 @@ impl Job {
 
     /// Waits for the program to exit, and returns whether it succeeded.
     pub(crate) fn wait(&mut self) -> bool {
-        self.process.wait(PATIENCE).expect("it ends").success()
+        self.process.wait(STEP_TIMEOUT).expect("it ends").success()
     }
 
     /// Sends `SIGTERM` and waits for the program to exit.
     pub(crate) fn stop(mut self) {
-        self.process.stop(PATIENCE).expect("it stops");
+        self.process.stop(STEP_TIMEOUT).expect("it stops");
     }
 
     /// Waits for the program to succeed, and returns its standard output.
@@ -101,11 +101,11 @@ impl Job {
     }
 
     /// Prints the last lines of its output.
-    pub(crate) fn show(&self) {
+    pub(crate) fn print_tail(&self) {
         for stream in ["stdout", "stderr"] {
             let text = self.read(stream);
             let lines: Vec<&str> = text.lines().collect();
-            let last = &lines[lines.len().saturating_sub(LINES_SHOWN)..];
+            let last = &lines[lines.len().saturating_sub(TAIL_LINES)..];
             eprintln!("{stream} of {}:\n{}", self.name, last.join("\n"));
         }
     }
@@ -114,7 +114,7 @@ impl Job {
 impl Drop for Job {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            self.show();
+            self.print_tail();
         }
     }
 }

@@ -11,7 +11,7 @@ use crate::servers::{Apache, Headwater};
 
 /// Checkpoints every second and syncs offsets for every record, so that the group's offset is
 /// translated exactly.
-const EAGER: &str = "
+const EAGER_SYNC_SETTINGS: &str = "
     sync.group.offsets.interval.seconds = 1
     emit.checkpoints.interval.seconds = 1
     offset.flush.interval.ms = 1000
@@ -60,7 +60,7 @@ fn a_consumer_continues_on_headwater_where_it_stopped_on_kafka() {
     assert_eq!(consume(old), lines(0..100));
 
     let directory = tempfile::tempdir().unwrap();
-    let mut mirror = start_mirror(directory.path(), old, new, EAGER);
+    let mut mirror = start_mirror(directory.path(), old, new, EAGER_SYNC_SETTINGS);
     mirror.until("the group arrives", |_| {
         headwater.committed("billing") == 100
     });
@@ -95,13 +95,13 @@ fn topics_arrive_with_their_records_and_settings() {
             try_kcat(new, &read) == Some(lines(0..100))
         });
     }
-    let [ours, theirs] = [new, old].map(|bootstrap| {
+    let [mirrored, source] = [new, old].map(|bootstrap| {
         let mut settings = topic_settings(bootstrap);
         settings.retain(|topic, _| topics.contains(topic));
         settings
     });
-    assert_eq!(theirs.len(), SETTINGS.len());
-    assert_eq!(ours, theirs);
+    assert_eq!(source.len(), SETTINGS.len());
+    assert_eq!(mirrored, source);
 }
 
 /// Starts MirrorMaker 2 with the documented file and `more` settings.

@@ -18,8 +18,8 @@ fn counts_survive_a_killed_broker_and_a_killed_application_without_its_state() {
     let mut headwater = Headwater::start(&[]);
     headwater.create(INPUT, 2);
     headwater.create(OUTPUT, 1);
-    let folder = tempfile::tempdir().unwrap();
-    let state = folder.path().join("state");
+    let directory = tempfile::tempdir().unwrap();
+    let state = directory.path().join("state");
     let settings = format!(
         "bootstrap.servers={}
          application.id=words
@@ -30,7 +30,7 @@ fn counts_survive_a_killed_broker_and_a_killed_application_without_its_state() {
         state.display()
     );
     let mut command = java(QUICK_JVM, WORD_COUNT);
-    command.arg(properties(folder.path(), &settings));
+    command.arg(properties(directory.path(), &settings));
 
     let mut application = Job::start(&mut command, "");
     count(&mut application, &headwater, 1);

@@ -47,9 +47,9 @@ fn franz_go() {
 #[ignore = "needs clients/kafka/install and clients/kafka/install-proofs"]
 fn librdkafka() {
     crate::require_installed();
-    let folder = kafka_clients().join("librdkafka/tests");
+    let directory = kafka_clients().join("librdkafka/tests");
     // Tests are numbered by their files. Those from 0155 on are for share groups or a mock broker.
-    let names = fs::read_dir(&folder)
+    let names = fs::read_dir(&directory)
         .unwrap()
         .map(|entry| entry.unwrap().file_name());
     let mut tests: BTreeSet<String> = names
@@ -72,9 +72,9 @@ fn librdkafka() {
             let settings = format!("bootstrap.servers={bootstrap}\ntest.timeout.multiplier=2\n");
             let file = properties(scratch.path(), &settings);
             let command = |test: &str| {
-                let mut command = Command::new(folder.join("test-runner"));
+                let mut command = Command::new(directory.join("test-runner"));
                 command
-                    .current_dir(&folder)
+                    .current_dir(&directory)
                     // Skips socket emulation and the tests that need no broker.
                     .args(["-p1", "-E", "-L"])
                     .env("LD_LIBRARY_PATH", "../src:../src-cpp")
@@ -137,7 +137,7 @@ fn run(
             let (mut job, start) = (Job::start(&mut command(&test), ""), Instant::now());
             let status = job.process.wait(TEST_TIME_MAX);
             let outcome = if !status.is_some_and(|status| status.success()) {
-                job.show();
+                job.print_tail();
                 "failed"
             } else if has_run(&job.read("stdout")) {
                 "passed"

@@ -57,6 +57,6 @@ async fn put(url: &str, body: &Value) -> bool {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let client = reqwest::Client::builder().no_proxy().build().unwrap();
     let request = client.put(url).header("Content-Type", "application/json");
-    let answer = request.body(body.to_string()).send().await;
-    answer.is_ok_and(|answer| answer.status().is_success())
+    let response = request.body(body.to_string()).send().await;
+    response.is_ok_and(|response| response.status().is_success())
 }

@@ -22,7 +22,7 @@ pub(crate) struct Case {
 }
 
 /// The name of a change, and the value with that change.
-type Changed = (String, Value);
+type Mutation = (String, Value);
 
 pub(crate) fn cases(api: &Api) -> Vec<Case> {
     let mut cases = Vec::new();
@@ -46,7 +46,7 @@ pub(crate) fn cases(api: &Api) -> Vec<Case> {
     cases
 }
 
-fn bodies(api: &Api, template: &Template, version: i16, state: State) -> Vec<Changed> {
+fn bodies(api: &Api, template: &Template, version: i16, state: State) -> Vec<Mutation> {
     let fields = &api.request.fields;
     let valid = complete(fields, version, &template.body);
     let mut bodies = vec![("valid".to_owned(), valid.clone())];
@@ -74,29 +74,29 @@ fn bodies(api: &Api, template: &Template, version: i16, state: State) -> Vec<Cha
     bodies
 }
 
-fn change_each_field(fields: &[Field], version: i16, valid: &Value) -> Vec<Changed> {
+fn change_each_field(fields: &[Field], version: i16, valid: &Value) -> Vec<Mutation> {
     let mut changed = Vec::new();
     for field in in_version(fields, version) {
         for (change, value) in boundary_values(field, version, &valid[&field.name]) {
-            let mut whole = valid.clone();
-            whole[&field.name] = value;
-            changed.push((format!("{}{change}", field.name), whole));
+            let mut body = valid.clone();
+            body[&field.name] = value;
+            changed.push((format!("{}{change}", field.name), body));
         }
     }
     changed
 }
 
-fn boundary_values(field: &Field, version: i16, valid: &Value) -> Vec<Changed> {
-    let mut own = Vec::new();
+fn boundary_values(field: &Field, version: i16, valid: &Value) -> Vec<Mutation> {
+    let mut direct = Vec::new();
     let mut nested = Vec::new();
     if field.nullable_versions.contains(version) {
-        own.push(("null", Value::Null));
+        direct.push(("null", Value::Null));
     }
     match field.kind() {
-        Type::Bool => own.extend([("true", json!(true)), ("false", json!(false))]),
+        Type::Bool => direct.extend([("true", json!(true)), ("false", json!(false))]),
         Type::Integer { bytes, .. } => {
             let maximum = i64::MAX >> (64 - 8 * bytes);
-            own.extend([
+            direct.extend([
                 ("zero", json!(0)),
                 ("negative", json!(-1)),
                 ("minimum", json!(-maximum - 1)),
@@ -104,17 +104,17 @@ fn boundary_values(field: &Field, version: i16, valid: &Value) -> Vec<Changed> {
                 ("unknown", json!(UNKNOWN_NUMBER)),
             ]);
         }
-        Type::String => own.extend([
+        Type::String => direct.extend([
             ("empty", json!("")),
             ("maximum", json!("$length:32767")),
             ("unknown", json!("$unknown")),
         ]),
-        Type::Bytes => own.extend([("empty", json!("")), ("unknown", json!("ffffff"))]),
-        Type::Uuid => own.extend([("zero", json!(NIL_UUID)), ("unknown", json!("$unknown_id"))]),
+        Type::Bytes => direct.extend([("empty", json!("")), ("unknown", json!("ffffff"))]),
+        Type::Uuid => direct.extend([("zero", json!(NIL_UUID)), ("unknown", json!("$unknown_id"))]),
         Type::Array(element) => {
             let first = valid.get(0).cloned();
             let first = first.unwrap_or_else(|| element.default(version));
-            own.extend([("empty", json!([])), ("repeated", json!([first, first]))]);
+            direct.extend([("empty", json!([])), ("repeated", json!([first, first]))]);
             for (change, value) in boundary_values(&element, version, &first) {
                 let mut items = valid.as_array().cloned().unwrap_or_default();
                 items.splice(..items.len().min(1), [value]);
@@ -127,7 +127,7 @@ fn boundary_values(field: &Field, version: i16, valid: &Value) -> Vec<Changed> {
             nested.extend(changed.map(|(change, value)| (format!(".{change}"), value)));
         }
     }
-    let own = own.into_iter().filter(|(_, value)| value != valid);
-    let own = own.map(|(name, value)| (format!(" {name}"), value));
-    own.chain(nested).collect()
+    let direct = direct.into_iter().filter(|(_, value)| value != valid);
+    let direct = direct.map(|(name, value)| (format!(" {name}"), value));
+    direct.chain(nested).collect()
 }

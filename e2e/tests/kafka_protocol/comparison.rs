@@ -12,12 +12,12 @@ use crate::pattern::matches;
 use crate::runner::{Observations, PANICKED};
 
 /// Limits on what the report shows for each distinct difference.
-const FIELDS_SHOWN: usize = 8;
-const CASES_SHOWN: usize = 6;
+const REPORTED_FIELDS_MAX: usize = 8;
+const REPORTED_CASES_MAX: usize = 6;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Permitted {
+pub(crate) struct PermittedDifference {
     reason: String,
     matches: Vec<Matcher>,
 }
@@ -36,7 +36,7 @@ struct Matcher {
     kafka: Option<String>,
 }
 
-pub(crate) fn permitted() -> Vec<Permitted> {
+pub(crate) fn permitted() -> Vec<PermittedDifference> {
     let path = repository().join("e2e/tests/kafka_protocol/differences.yaml");
     serde_yaml::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
 }
@@ -56,7 +56,7 @@ impl Comparison {
         api: &Api,
         kafka: &Observations,
         actual: &Observations,
-        permitted: &[Permitted],
+        permitted: &[PermittedDifference],
     ) {
         let name = &api.name;
         let is_recorded = kafka.keys().eq(actual.keys());
@@ -73,7 +73,9 @@ impl Comparison {
             let differing = paths.clone();
             for (index, matcher) in matchers(permitted) {
                 let has = |pattern: &Option<String>, fields: &BTreeMap<String, Value>| {
-                    let mut fields = fields.iter().map(|(path, value)| (path, show(Some(value))));
+                    let mut fields = fields
+                        .iter()
+                        .map(|(path, value)| (path, format_value(Some(value))));
                     let found = |it| fields.any(|(k, v)| matches(it, &format!("{k}={v}")));
                     pattern.as_deref().is_none_or(found)
                 };
@@ -91,7 +93,10 @@ impl Comparison {
             }
             self.failed_cases += 1;
             let describe = |path: &&String| {
-                let (kafka, actual) = (show(kafka.get(*path)), show(actual.get(*path)));
+                let (kafka, actual) = (
+                    format_value(kafka.get(*path)),
+                    format_value(actual.get(*path)),
+                );
                 format!("{path}: Kafka {kafka}, actual {actual}")
             };
             let cases = failures.entry(paths.iter().map(describe).collect());
@@ -100,17 +105,17 @@ impl Comparison {
         for (fields, cases) in failures {
             let counts = format!("{} cases, {} fields", cases.len(), fields.len());
             writeln!(self.report, "{name}: {counts}").unwrap();
-            for (case, versions) in cases.iter().take(CASES_SHOWN) {
+            for (case, versions) in cases.iter().take(REPORTED_CASES_MAX) {
                 writeln!(self.report, "  {case} {versions:?}").unwrap();
             }
-            for field in fields.iter().take(FIELDS_SHOWN) {
+            for field in fields.iter().take(REPORTED_FIELDS_MAX) {
                 writeln!(self.report, "      {field}").unwrap();
             }
         }
     }
 
     /// Returns the matchers that matched no difference.
-    pub(crate) fn unused(&self, permitted: &[Permitted]) -> Vec<String> {
+    pub(crate) fn unused(&self, permitted: &[PermittedDifference]) -> Vec<String> {
         let unused = matchers(permitted).filter(|(index, _)| !self.used.contains(index));
         let describe = |((entry, matcher), _): ((usize, usize), _)| {
             format!("match {} of {:?}", matcher + 1, permitted[entry].reason)
@@ -119,7 +124,7 @@ impl Comparison {
     }
 }
 
-fn matchers(permitted: &[Permitted]) -> impl Iterator<Item = ((usize, usize), &Matcher)> {
+fn matchers(permitted: &[PermittedDifference]) -> impl Iterator<Item = ((usize, usize), &Matcher)> {
     permitted.iter().enumerate().flat_map(|(entry, permitted)| {
         let matchers = permitted.matches.iter().enumerate();
         matchers.map(move |(index, matcher)| ((entry, index), matcher))
@@ -130,7 +135,7 @@ fn accepts(pattern: &Option<String>, text: &str) -> bool {
     pattern.as_deref().is_none_or(|it| matches(it, text))
 }
 
-fn show(value: Option<&Value>) -> String {
+fn format_value(value: Option<&Value>) -> String {
     match value {
         None => "default".to_owned(),
         Some(Value::String(text)) => text.chars().take(80).collect(),

@@ -39,13 +39,13 @@ impl Normalizer<'_> {
     }
 
     fn value(&self, field: &Field, value: &Value) -> Observation {
-        let whole = |value| Observation::from([(String::new(), value)]);
+        let leaf = |value| Observation::from([(String::new(), value)]);
         if let Some(placeholder) = self.fixture.placeholder_of(value) {
-            return whole(json!(placeholder));
+            return leaf(json!(placeholder));
         }
         let is_unset = value.is_null() || *value == -1;
         if self.api.spec.varies.contains(&field.name) && !is_unset {
-            return whole(json!("set"));
+            return leaf(json!("set"));
         }
         match (field.kind(), value) {
             (Type::Struct, _) => prefixed(".", self.fields(&field.fields, value)).collect(),
@@ -54,9 +54,9 @@ impl Normalizer<'_> {
             }
             _ if field.name == "Port" => {
                 let index = self.ports.iter().position(|port| value == port);
-                whole(index.map_or(value.clone(), |it| json!(format!("of broker {}", it + 1))))
+                leaf(index.map_or(value.clone(), |it| json!(format!("of broker {}", it + 1))))
             }
-            _ => whole(value.clone()),
+            _ => leaf(value.clone()),
         }
     }
 

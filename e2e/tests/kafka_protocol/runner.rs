@@ -65,14 +65,14 @@ impl Runner {
         }
         // Cases with the same change can interfere, as in the group with the empty id, so they run
         // sequentially on one thread.
-        let mut lanes: BTreeMap<u64, Vec<&Case>> = BTreeMap::new();
+        let mut queues: BTreeMap<u64, Vec<&Case>> = BTreeMap::new();
         for case in &cases {
             let mut hasher = DefaultHasher::new();
             case.change.hash(&mut hasher);
-            let lane = hasher.finish() % THREADS;
-            lanes.entry(lane).or_default().push(case);
+            let queue = hasher.finish() % THREADS;
+            queues.entry(queue).or_default().push(case);
         }
-        let run_lane = |lane: Vec<&Case>| {
+        let run_queue = |queue: Vec<&Case>| {
             let mut client = Client::new(&self.ports);
             let run = |case: &Case| {
                 let number = self.next_number.fetch_add(1, Ordering::Relaxed);
@@ -83,11 +83,11 @@ impl Runner {
                 });
                 ((case.name.clone(), case.version), observation)
             };
-            lane.into_iter().map(run).collect::<Vec<_>>()
+            queue.into_iter().map(run).collect::<Vec<_>>()
         };
         let observations: Observations = std::thread::scope(|scope| {
-            let lanes = lanes.into_values();
-            let threads: Vec<_> = lanes.map(|it| scope.spawn(|| run_lane(it))).collect();
+            let queues = queues.into_values();
+            let threads: Vec<_> = queues.map(|it| scope.spawn(|| run_queue(it))).collect();
             let results = threads.into_iter().map(|thread| thread.join().unwrap());
             results.flatten().collect()
         });
@@ -111,10 +111,10 @@ fn run_case(client: &mut Client, api: &Api, case: &Case, number: usize) -> Obser
         let group = group.unwrap_or_else(|| fixture.resolve(&json!("$group")));
         group.as_str().unwrap().to_owned()
     });
-    let home = group.as_ref().map_or(LEADER, |it| client.coordinator(it));
+    let owner = group.as_ref().map_or(LEADER, |it| client.coordinator(it));
     let broker = match case.state {
-        State::WrongBroker | State::WrongCoordinator => home % BROKERS + 1,
-        _ => home,
+        State::WrongBroker | State::WrongCoordinator => owner % BROKERS + 1,
+        _ => owner,
     };
     let outcome = exchange(client, &mut fixture, broker, api, case.version, &body);
     let ports = client.ports.clone();
@@ -132,11 +132,11 @@ fn run_case(client: &mut Client, api: &Api, case: &Case, number: usize) -> Obser
         Err(outcome) => Observation::from([("outcome".to_owned(), json!(outcome))]),
     };
     if let Some(group) = group.filter(|_| api.spec.changes_group) {
-        let described = client.describe_group(home, &group);
+        let described = client.describe_group(owner, &group);
         observation.insert("then.State".to_owned(), described["GroupState"].clone());
         observation.insert("then.Members".to_owned(), json!(members(&described)));
         let all = json!({"GroupId": group, "Topics": null});
-        let offsets = client.call(home, "OffsetFetch", 7, &all);
+        let offsets = client.call(owner, "OffsetFetch", 7, &all);
         let offsets = normalize(Api::named("OffsetFetch"), 7, &offsets);
         observation.extend(prefixed("then.", offsets));
     }

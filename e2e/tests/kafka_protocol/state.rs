@@ -77,15 +77,15 @@ impl Fixture {
             bindings: Vec::new(),
             waiting_members: Vec::new(),
         };
-        let own = format!("topic-{number}");
+        let own_topic = format!("topic-{number}");
         let mut existing = |name: &str| {
             let topics = json!({"Topics": [{"Name": name}]});
             let mut response = client.call(1, "Metadata", 10, &topics);
             (name.to_owned(), response["Topics"][0]["TopicId"].take())
         };
         let (topic, id) = match state {
-            State::OwnTopic => (own.clone(), client.create_topic(&own)),
-            State::MissingTopic => (own, json!(format!("{:032x}", 1 << 40 | number))),
+            State::OwnTopic => (own_topic.clone(), client.create_topic(&own_topic)),
+            State::MissingTopic => (own_topic, json!(format!("{:032x}", 1 << 40 | number))),
             State::WrittenTopic | State::WrongBroker => existing(WRITTEN_TOPIC),
             State::SharedTopic => existing(SHARED_TOPIC),
             _ => (SHARED_TOPIC.to_owned(), Value::Null),

@@ -3,95 +3,95 @@
 
 use headwater_crds::{Cluster, Reason, Topic};
 use headwater_e2e::kubernetes::{
-    Kubernetes, NAMESPACE, Refusal, SHARED, cluster, expect_intact, produce, topic,
+    Kubernetes, NAMESPACE, Rejection, SHARED, cluster, expect_intact, produce, topic,
 };
 use kube::ResourceExt as _;
 
 /// The expected error, with a substring of its message.
-enum Said {
+enum Expected {
     /// Rejected by the API server.
-    Refused(&'static str),
+    Rejected(&'static str),
     /// Reported in the `Ready` condition, with this reason.
     Reported(Reason, &'static str),
 }
-use Said::{Refused, Reported};
+use Expected::{Rejected, Reported};
 
-const CLUSTERS: &[(&str, &str, Said)] = &[
+const CLUSTERS: &[(&str, &str, Expected)] = &[
     (
         "many-brokers",
         "{replicas: 101, storage: {size: 1Gi}}",
-        Refused("spec.replicas in body should be less than or equal to 100"),
+        Rejected("spec.replicas in body should be less than or equal to 100"),
     ),
     (
         "own-rack",
         "{replicas: 3, storage: {size: 1Gi}, config: {rack: a}}",
-        Refused("spec.config cannot set join or rack"),
+        Rejected("spec.config cannot set join or rack"),
     ),
-    ("no-disk", "{}", Refused("spec.storage: Required value")),
+    ("no-disk", "{}", Rejected("spec.storage: Required value")),
     (
         "small-disk",
         "{storage: {size: 500Mi}}",
-        Refused("spec.storage.size must be at least 1Gi"),
+        Rejected("spec.storage.size must be at least 1Gi"),
     ),
     (
         "no-size",
         "{storage: {size: large}}",
-        Refused("spec.storage.size"),
+        Rejected("spec.storage.size"),
     ),
     (
         "misspelt",
         "{storage: {sise: 1Gi, size: 1Gi}}",
-        Refused("spec.storage.sise: field not declared in schema"),
+        Rejected("spec.storage.sise: field not declared in schema"),
     ),
     (
         "own-folder",
         "{storage: {size: 1Gi}, config: {data_dir: /elsewhere}}",
-        Refused("spec.config cannot set data_dir"),
+        Rejected("spec.config cannot set data_dir"),
     ),
     (
         "twice",
         "{storage: {size: 1Gi}, config: {topics.partitions: 3}}",
-        Refused("spec.config cannot set what spec.topicDefaults has a field for"),
+        Rejected("spec.config cannot set what spec.topicDefaults has a field for"),
     ),
     (
         "no-bucket",
         "{storage: {size: 1Gi}, tier: {backend: gcs}}",
-        Refused("spec.tier.bucket: Required value"),
+        Rejected("spec.tier.bucket: Required value"),
     ),
     (
         "no-region",
         "{storage: {size: 1Gi}, tier: {backend: s3, bucket: logs}}",
-        Refused("spec.tier.region is required for backend s3 without endpoint"),
+        Rejected("spec.tier.region is required for backend s3 without endpoint"),
     ),
     (
         "region-of-none",
         "{storage: {size: 1Gi}, tier: {backend: gcs, bucket: logs, region: eu-west-1}}",
-        Refused("spec.tier.region is for backend s3 only; remove it"),
+        Rejected("spec.tier.region is for backend s3 only; remove it"),
     ),
     (
         "nobodys-container",
         "{storage: {size: 1Gi}, tier: {backend: azblob, bucket: logs}}",
-        Refused("spec.tier.account is required for backend azblob without credentialsSecret"),
+        Rejected("spec.tier.account is required for backend azblob without credentialsSecret"),
     ),
     (
         "half-an-endpoint",
         "{storage: {size: 1Gi}, tier: {backend: s3, bucket: logs, endpoint: \"minio:9000\"}}",
-        Refused("spec.tier.endpoint"),
+        Rejected("spec.tier.endpoint"),
     ),
     (
         "way-up",
         "{storage: {size: 1Gi}, tier: {backend: gcs, bucket: logs, prefix: a/../b}}",
-        Refused("spec.tier.prefix cannot have `.` or `..` between its slashes"),
+        Rejected("spec.tier.prefix cannot have `.` or `..` between its slashes"),
     ),
     (
         "own-tier",
         "{storage: {size: 1Gi}, config: {tier.url: \"s3://logs\"}}",
-        Refused("spec.config cannot set tier.url or tier.credentials_dir"),
+        Rejected("spec.config cannot set tier.url or tier.credentials_dir"),
     ),
     (
         "1st",
         "{storage: {size: 1Gi}}",
-        Refused("a DNS label of at most 44 characters"),
+        Rejected("a DNS label of at most 44 characters"),
     ),
     (
         "own-label",
@@ -116,31 +116,31 @@ const CLUSTERS: &[(&str, &str, Said)] = &[
     ),
 ];
 
-const TOPICS: &[(&str, &str, Said)] = &[
+const TOPICS: &[(&str, &str, Expected)] = &[
     (
         "no-cluster",
         "{partitions: 1}",
-        Refused("spec.clusterRef: Required value"),
+        Rejected("spec.clusterRef: Required value"),
     ),
     (
         "none",
         "{clusterRef: {name: shared}, partitions: 0}",
-        Refused("spec.partitions in body should be greater than or equal to 1"),
+        Rejected("spec.partitions in body should be greater than or equal to 1"),
     ),
     (
         "weeks",
         "{clusterRef: {name: shared}, retention: {time: 2 weeks}}",
-        Refused("spec.retention.time"),
+        Rejected("spec.retention.time"),
     ),
     (
         "own-retention",
         "{clusterRef: {name: shared}, config: {retention_ms: 1000}}",
-        Refused("everything else has a field of its own in spec"),
+        Rejected("everything else has a field of its own in spec"),
     ),
     (
         "reserved",
         "{clusterRef: {name: shared}, topicName: __headwater_groups}",
-        Refused("those names are reserved"),
+        Rejected("those names are reserved"),
     ),
     (
         "nobody",
@@ -171,19 +171,19 @@ const TOPICS: &[(&str, &str, Said)] = &[
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn bad_clusters_are_refused_or_say_what_to_change() {
-    let kube = Kubernetes::share().await;
+async fn bad_clusters_are_rejected_or_report_what_to_change() {
+    let kube = Kubernetes::start_shared().await;
     // Apply all at once, because each takes a while to fail.
-    for (name, spec, said) in CLUSTERS {
+    for (name, spec, expected) in CLUSTERS {
         expect(
             name,
             kube.apply(NAMESPACE, &cluster(name, spec)).await,
-            said,
+            expected,
         );
     }
-    for (name, _, said) in CLUSTERS {
-        if let Reported(reason, part) = said {
-            kube.not_ready_saying::<Cluster>(NAMESPACE, name, *reason, part)
+    for (name, _, expected) in CLUSTERS {
+        if let Reported(reason, part) = expected {
+            kube.not_ready_with_message::<Cluster>(NAMESPACE, name, *reason, part)
                 .await;
             // Once corrected, it starts normally.
             kube.start_cluster(name, "{storage: {size: 1Gi}}").await;
@@ -194,61 +194,71 @@ async fn bad_clusters_are_refused_or_say_what_to_change() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn bad_topics_are_refused_or_say_what_to_change() {
-    let kube = Kubernetes::share().await;
+async fn bad_topics_are_rejected_or_report_what_to_change() {
+    let kube = Kubernetes::start_shared().await;
     kube.shared().await;
-    for (name, spec, said) in TOPICS {
-        expect(name, kube.apply(NAMESPACE, &topic(name, spec)).await, said);
-        if let Reported(reason, part) = said {
-            kube.not_ready_saying::<Topic>(NAMESPACE, name, *reason, part)
+    for (name, spec, expected) in TOPICS {
+        expect(
+            name,
+            kube.apply(NAMESPACE, &topic(name, spec)).await,
+            expected,
+        );
+        if let Reported(reason, part) = expected {
+            kube.not_ready_with_message::<Topic>(NAMESPACE, name, *reason, part)
                 .await;
             kube.delete::<Topic>(NAMESPACE, name).await;
         }
     }
     // A Topic's clusterRef can change only until its topic has been created.
-    let of = |cluster: &str| topic("moved", &format!("{{clusterRef: {{name: {cluster}}}}}"));
-    kube.apply(NAMESPACE, &of("nobody")).await.unwrap();
+    let manifest = |cluster: &str| topic("moved", &format!("{{clusterRef: {{name: {cluster}}}}}"));
+    kube.apply(NAMESPACE, &manifest("nobody")).await.unwrap();
     kube.not_ready::<Topic>(NAMESPACE, "moved", Reason::ClusterNotFound)
         .await;
-    kube.apply(NAMESPACE, &of(SHARED)).await.unwrap();
+    kube.apply(NAMESPACE, &manifest(SHARED)).await.unwrap();
     kube.ready::<Topic>(NAMESPACE, "moved").await;
-    let refusal = kube.apply(NAMESPACE, &of("another")).await.unwrap_err();
-    assert!(refusal.message.contains("spec.clusterRef"), "{refusal:?}");
+    let rejection = kube
+        .apply(NAMESPACE, &manifest("another"))
+        .await
+        .unwrap_err();
+    assert!(
+        rejection.message.contains("spec.clusterRef"),
+        "{rejection:?}"
+    );
     kube.delete::<Topic>(NAMESPACE, "moved").await;
 }
 
 #[track_caller]
-fn expect(name: &str, applied: Result<(), Refusal>, said: &Said) {
-    match (applied, said) {
-        (Err(refusal), Refused(part)) => {
+fn expect(name: &str, applied: Result<(), Rejection>, expected: &Expected) {
+    match (applied, expected) {
+        (Err(rejection), Rejected(part)) => {
             assert!(
-                refusal.message.contains(part),
-                "{name}: {refusal:?} lacks {part}"
+                rejection.message.contains(part),
+                "{name}: {rejection:?} lacks {part}"
             );
         }
         (Ok(()), Reported(..)) => {}
-        (Ok(()), Refused(part)) => panic!("{name} was accepted and should be refused: {part}"),
-        (Err(refusal), Reported(..)) => panic!("{name} should be accepted: {refusal:?}"),
+        (Ok(()), Rejected(part)) => panic!("{name} was accepted and should be refused: {part}"),
+        (Err(rejection), Reported(..)) => panic!("{name} should be accepted: {rejection:?}"),
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn a_bad_topic_is_good_again_when_it_is_corrected() {
-    let kube = Kubernetes::share().await;
+async fn bad_topic_recovers_when_corrected() {
+    let kube = Kubernetes::start_shared().await;
     kube.shared().await;
-    let of = |more: &str| {
+    let manifest = |more: &str| {
         topic(
             "mended",
             &format!("{{clusterRef: {{name: {SHARED}}}{more}}}"),
         )
     };
-    kube.apply(NAMESPACE, &of(", replicationFactor: 3"))
+    kube.apply(NAMESPACE, &manifest(", replicationFactor: 3"))
         .await
         .unwrap();
     kube.not_ready::<Topic>(NAMESPACE, "mended", Reason::InvalidSpec)
         .await;
-    kube.apply(NAMESPACE, &of("")).await.unwrap();
+    kube.apply(NAMESPACE, &manifest("")).await.unwrap();
     kube.ready::<Topic>(NAMESPACE, "mended").await;
     kube.delete::<Topic>(NAMESPACE, "mended").await;
 
@@ -265,8 +275,8 @@ async fn a_bad_topic_is_good_again_when_it_is_corrected() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn a_cluster_recovers_from_every_bad_change_by_a_good_one() {
-    let kube = Kubernetes::share().await;
+async fn cluster_recovers_from_every_bad_change_when_corrected() {
+    let kube = Kubernetes::start_shared().await;
     let good = "{storage: {size: 1Gi}}";
     let with = |more: &str| cluster("mended", &format!("{{storage: {{size: 1Gi}}, {more}}}"));
     // Without a running broker to validate the change, the error comes from the failing broker's
@@ -275,12 +285,12 @@ async fn a_cluster_recovers_from_every_bad_change_by_a_good_one() {
     kube.apply(NAMESPACE, &little).await.unwrap();
     let reason = Reason::BrokerFailing;
     let message = kube
-        .not_ready_saying::<Cluster>(NAMESPACE, "mended", reason, "need at least")
+        .not_ready_with_message::<Cluster>(NAMESPACE, "mended", reason, "need at least")
         .await;
     assert!(message.contains("MiB"), "{message}");
     kube.start_cluster("mended", good).await;
-    let of = topic("mended-topic", "{clusterRef: {name: mended}}");
-    kube.apply(NAMESPACE, &of).await.unwrap();
+    let manifest = topic("mended-topic", "{clusterRef: {name: mended}}");
+    kube.apply(NAMESPACE, &manifest).await.unwrap();
     kube.ready::<Topic>(NAMESPACE, "mended-topic").await;
     let forward = kube.forward("mended").await;
     let client = forward.client().await;
@@ -318,7 +328,7 @@ async fn a_cluster_recovers_from_every_bad_change_by_a_good_one() {
     kube.apply(NAMESPACE, &little).await.unwrap();
     let reason = Reason::InvalidConfiguration;
     let message = kube
-        .not_ready_saying::<Cluster>(NAMESPACE, "mended", reason, "need at least")
+        .not_ready_with_message::<Cluster>(NAMESPACE, "mended", reason, "need at least")
         .await;
     assert!(message.contains("MiB"), "{message}");
     kube.start_cluster("mended", good).await;

@@ -13,7 +13,7 @@ const PARTITIONS: u32 = 3;
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
-    let kube = Kubernetes::share().await;
+    let kube = Kubernetes::start_shared().await;
     kube.start_cluster("deleted", "{storage: {size: 1Gi}}")
         .await;
     let spec = format!("{{clusterRef: {{name: deleted}}, partitions: {PARTITIONS}}}");
@@ -22,23 +22,23 @@ async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
     let forward = kube.forward("deleted").await;
     let client = forward.client().await;
     let name = format!("{NAMESPACE}/load");
-    let load = Load::start_gently(&client, &name, PARTITIONS, 2, Duration::from_millis(1));
+    let load = Load::start_throttled(&client, &name, PARTITIONS, 2, Duration::from_millis(1));
 
-    let polite = DeleteParams::default();
-    let at_once = DeleteParams::default().grace_period(0);
-    for (how, params) in [
-        ("politely", &polite),
-        ("at once", &at_once),
-        ("again", &at_once),
+    let graceful = DeleteParams::default();
+    let immediate = DeleteParams::default().grace_period(0);
+    for (mode, params) in [
+        ("politely", &graceful),
+        ("at once", &immediate),
+        ("again", &immediate),
     ] {
         tokio::time::sleep(Duration::from_secs(1)).await;
         let old = uid(&kube.broker("deleted").await);
         let start = Instant::now();
         kube.delete_with::<Pod>(NAMESPACE, "deleted-0", params)
             .await;
-        kube.replaced("deleted", &old).await;
+        kube.await_replaced("deleted", &old).await;
         eprintln!(
-            "broker deleted {how}: ready again after {:?}",
+            "broker deleted {mode}: ready again after {:?}",
             start.elapsed()
         );
     }

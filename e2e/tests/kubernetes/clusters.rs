@@ -5,7 +5,8 @@ use std::time::Duration;
 use headwater_crds::{Cluster, Reason, Topic};
 use headwater_e2e::History;
 use headwater_e2e::kubernetes::{
-    Growth, Judged as _, Kubernetes, NAMESPACE, cluster, expect_intact, produce, topic, uid,
+    Expansion, HasConditions as _, Kubernetes, NAMESPACE, cluster, expect_intact, produce, topic,
+    uid,
 };
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod, Secret, Service};
@@ -16,16 +17,18 @@ const PARTITIONS: u32 = 2;
 /// Starts a Cluster with a Topic of the same name, and produces records to it.
 async fn start(kube: &Kubernetes, name: &str, spec: &str) -> History {
     kube.start_cluster(name, spec).await;
-    let of = format!("{{clusterRef: {{name: {name}}}, partitions: {PARTITIONS}}}");
-    kube.apply(NAMESPACE, &topic(name, &of)).await.unwrap();
+    let topic_spec = format!("{{clusterRef: {{name: {name}}}, partitions: {PARTITIONS}}}");
+    kube.apply(NAMESPACE, &topic(name, &topic_spec))
+        .await
+        .unwrap();
     kube.ready::<Topic>(NAMESPACE, name).await;
     let forward = kube.forward(name).await;
-    produce(&forward.client().await, &full(name), PARTITIONS, 1_000).await
+    produce(&forward.client().await, &full_name(name), PARTITIONS, 1_000).await
 }
 
-async fn intact(kube: &Kubernetes, name: &str, history: &History) {
+async fn assert_intact(kube: &Kubernetes, name: &str, history: &History) {
     let forward = kube.forward(name).await;
-    expect_intact(&forward.client().await, &full(name), history).await;
+    expect_intact(&forward.client().await, &full_name(name), history).await;
 }
 
 async fn discard(kube: &Kubernetes, name: &str) {
@@ -33,14 +36,14 @@ async fn discard(kube: &Kubernetes, name: &str) {
     kube.discard_cluster(name).await;
 }
 
-fn full(name: &str) -> String {
+fn full_name(name: &str) -> String {
     format!("{NAMESPACE}/{name}")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_cluster_deleted_and_applied_again_is_the_same_with_the_same_data() {
-    let kube = Kubernetes::share().await;
+    let kube = Kubernetes::start_shared().await;
     let spec = "{storage: {size: 1Gi}}";
     let history = start(&kube, "again", spec).await;
     let id = kube.cluster_id("again").await;
@@ -69,14 +72,14 @@ async fn a_cluster_deleted_and_applied_again_is_the_same_with_the_same_data() {
     kube.start_cluster("again", spec).await;
     assert_eq!(kube.cluster_id("again").await, id);
     kube.ready::<Topic>(NAMESPACE, "again").await;
-    intact(&kube, "again", &history).await;
+    assert_intact(&kube, "again", &history).await;
     discard(&kube, "again").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_cluster_with_policy_delete_leaves_neither_claim_nor_secret() {
-    let kube = Kubernetes::share().await;
+    let kube = Kubernetes::start_shared().await;
     let spec = "{storage: {size: 1Gi}, deletionPolicy: Delete}";
     start(&kube, "dropped", spec).await;
     let resource: Cluster = kube.get(NAMESPACE, "dropped").await;
@@ -95,7 +98,7 @@ async fn a_cluster_with_policy_delete_leaves_neither_claim_nor_secret() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
-    let kube = Kubernetes::share().await;
+    let kube = Kubernetes::start_shared().await;
     let history = start(&kube, "changed", "{storage: {size: 1Gi}}").await;
     let before = kube.broker("changed").await;
     let spec = "{storage: {size: 1Gi}, config: {limits.connections_max: 500}, pod: {labels: \
@@ -107,7 +110,7 @@ async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
     kube.apply(NAMESPACE, &cluster("changed", spec))
         .await
         .unwrap();
-    let after = kube.replaced("changed", &uid(&before)).await;
+    let after = kube.await_replaced("changed", &uid(&before)).await;
     kube.ready::<Cluster>(NAMESPACE, "changed").await;
     kube.await_event::<Cluster>(NAMESPACE, "changed", "BrokerRestarting")
         .await;
@@ -134,18 +137,18 @@ async fn a_changed_configuration_restarts_the_broker_once_and_announces_it() {
     // Exactly one restart.
     tokio::time::sleep(Duration::from_secs(3)).await;
     assert_eq!(kube.broker("changed").await.uid(), after.uid());
-    let told = kube
+    let events = kube
         .events::<Cluster>(NAMESPACE, "changed", "BrokerRestarting")
         .await;
-    assert_eq!(told.len(), 1, "{told:?}");
-    intact(&kube, "changed", &history).await;
+    assert_eq!(events.len(), 1, "{events:?}");
+    assert_intact(&kube, "changed", &history).await;
     discard(&kube, "changed").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn a_paused_cluster_goes_on_unchanged_until_it_is_paused_no_more() {
-    let kube = Kubernetes::share().await;
+async fn paused_cluster_is_unchanged_until_resumed() {
+    let kube = Kubernetes::start_shared().await;
     kube.start_cluster("paused", "{storage: {size: 1Gi}}").await;
     let before = kube.broker("paused").await;
     let spec = |paused: bool| {
@@ -163,16 +166,16 @@ async fn a_paused_cluster_goes_on_unchanged_until_it_is_paused_no_more() {
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert_eq!(kube.broker("paused").await.uid(), before.uid());
     kube.apply(NAMESPACE, &spec(false)).await.unwrap();
-    kube.replaced("paused", &uid(&before)).await;
+    kube.await_replaced("paused", &uid(&before)).await;
     kube.ready::<Cluster>(NAMESPACE, "paused").await;
     kube.discard_cluster("paused").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
-    let kube = Kubernetes::share().await;
-    kube.storage_class("e2e-grows", Growth::Allowed).await;
+async fn larger_size_grows_the_claim_without_a_restart() {
+    let kube = Kubernetes::start_shared().await;
+    kube.storage_class("e2e-grows", Expansion::Allowed).await;
     let sized = |size: &str| format!("{{storage: {{size: {size}, className: e2e-grows}}}}");
     let history = start(&kube, "grown", &sized("1Gi")).await;
     let before = kube.broker("grown").await;
@@ -181,7 +184,7 @@ async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
         .await
         .unwrap();
     let grows = |cluster: &Cluster| {
-        let verdict = cluster.verdict();
+        let verdict = cluster.ready_condition();
         verdict.is_some_and(|ready| {
             let message = "claim data-grown-0 is being expanded from 1Gi to 2Gi";
             ready.reason == Reason::ResizingClaim.as_str() && ready.message.contains(message)
@@ -189,13 +192,13 @@ async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
     };
     kube.await_condition(NAMESPACE, "grown", "says that its claim grows", grows)
         .await;
-    let asks = |claim: &PersistentVolumeClaim| {
+    let requests_2gi = |claim: &PersistentVolumeClaim| {
         let resources = claim.spec.as_ref().unwrap().resources.as_ref().unwrap();
         resources.requests.as_ref().unwrap()["storage"].0 == "2Gi"
     };
-    kube.await_condition(NAMESPACE, "data-grown-0", "asks for 2Gi", asks)
+    kube.await_condition(NAMESPACE, "data-grown-0", "asks for 2Gi", requests_2gi)
         .await;
-    kube.resize_as_asked("data-grown-0").await;
+    kube.resize_to_request("data-grown-0").await;
     kube.ready::<Cluster>(NAMESPACE, "grown").await;
     kube.await_event::<Cluster>(NAMESPACE, "grown", "ClaimGrown")
         .await;
@@ -221,7 +224,7 @@ async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
     tokio::time::sleep(Duration::from_secs(1)).await;
     let after = kube.broker("grown").await;
     assert_eq!(after.uid(), before.uid(), "the broker was restarted");
-    intact(&kube, "grown", &history).await;
+    assert_intact(&kube, "grown", &history).await;
 
     // Reapplying the old size keeps the larger volume and still applies the other changes.
     let change = "config: {limits.connections_max: 300}";
@@ -229,23 +232,23 @@ async fn a_larger_disk_is_a_larger_claim_under_the_same_pod() {
     kube.apply(NAMESPACE, &cluster("grown", &old))
         .await
         .unwrap();
-    kube.replaced("grown", &uid(&after)).await;
+    kube.await_replaced("grown", &uid(&after)).await;
     let ready: Cluster = kube.ready(NAMESPACE, "grown").await;
-    let message = &ready.verdict().unwrap().message;
+    let message = &ready.ready_condition().unwrap().message;
     assert!(
         message.contains("claim data-grown-0 keeps its 2Gi"),
         "{message}"
     );
-    intact(&kube, "grown", &history).await;
+    assert_intact(&kube, "grown", &history).await;
     discard(&kube, "grown").await;
     kube.delete_storage_class("e2e-grows").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn a_storage_class_that_refuses_growth_is_named_and_everything_else_goes_on() {
-    let kube = Kubernetes::share().await;
-    kube.storage_class("e2e-fixed", Growth::Refused).await;
+async fn non_expandable_storage_class_is_reported_and_blocks_nothing_else() {
+    let kube = Kubernetes::start_shared().await;
+    kube.storage_class("e2e-fixed", Expansion::Rejected).await;
     let spec = |size: &str, more: &str| {
         let storage = format!("storage: {{size: {size}, className: e2e-fixed}}");
         cluster("fixed", &format!("{{{storage}{more}}}"))
@@ -268,12 +271,14 @@ async fn a_storage_class_that_refuses_growth_is_named_and_everything_else_goes_o
     assert_eq!(kube.broker("fixed").await.uid(), before.uid());
 
     // Topics can still be created, and other changes are still applied.
-    let of = "{clusterRef: {name: fixed}}";
-    kube.apply(NAMESPACE, &topic("fixed", of)).await.unwrap();
+    let topic_spec = "{clusterRef: {name: fixed}}";
+    kube.apply(NAMESPACE, &topic("fixed", topic_spec))
+        .await
+        .unwrap();
     kube.ready::<Topic>(NAMESPACE, "fixed").await;
     let change = ", config: {limits.connections_max: 300}";
     kube.apply(NAMESPACE, &spec("2Gi", change)).await.unwrap();
-    kube.replaced("fixed", &uid(&before)).await;
+    kube.await_replaced("fixed", &uid(&before)).await;
     kube.not_ready::<Cluster>(NAMESPACE, "fixed", reason).await;
     // The size can be reverted.
     kube.apply(NAMESPACE, &spec("1Gi", change)).await.unwrap();
@@ -284,8 +289,8 @@ async fn a_storage_class_that_refuses_growth_is_named_and_everything_else_goes_o
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn a_disk_that_was_lost_is_said_to_be_lost_and_never_a_new_cluster() {
-    let kube = Kubernetes::share().await;
+async fn lost_disk_is_reported_and_never_forms_a_new_cluster() {
+    let kube = Kubernetes::start_shared().await;
     start(&kube, "lost", "{storage: {size: 1Gi}}").await;
     let id = kube.cluster_id("lost").await;
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-lost-0").await;
@@ -312,12 +317,13 @@ async fn a_disk_that_was_lost_is_said_to_be_lost_and_never_a_new_cluster() {
 
     // The remedy in the message works.
     kube.delete::<Secret>(NAMESPACE, "lost-internal").await;
-    let begun_anew = async || {
+    let is_formed_again = async || {
         let found: Option<Secret> = kube.find(NAMESPACE, "lost-internal").await;
         let formed = found?.data?.contains_key("formed");
         formed.then_some(())
     };
-    kube.eventually("the cluster begins anew", begun_anew).await;
+    kube.eventually("the cluster begins anew", is_formed_again)
+        .await;
     kube.ready::<Cluster>(NAMESPACE, "lost").await;
     assert_ne!(kube.cluster_id("lost").await, id);
     discard(&kube, "lost").await;

@@ -60,12 +60,16 @@ async fn one_screen_shows_a_cluster_and_an_imported_context_reaches_it() {
 async fn kubectl_finds_it_as_a_plugin() {
     let kube = Kubernetes::start().await;
     kube.shared().await;
-    let folder = tempfile::tempdir().unwrap();
-    symlink(Program::Cli.path(), folder.path().join("kubectl-headwater")).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    symlink(
+        Program::Cli.path(),
+        directory.path().join("kubectl-headwater"),
+    )
+    .unwrap();
     let path = std::env::var("PATH").unwrap();
     let output = Command::new("kubectl")
         .args(["headwater", "status", SHARED, "-n", NAMESPACE])
-        .env("PATH", format!("{}:{path}", folder.path().display()))
+        .env("PATH", format!("{}:{path}", directory.path().display()))
         .output()
         .unwrap();
     let screen = String::from_utf8_lossy(&output.stdout);

@@ -16,8 +16,8 @@ fn mistyped(secret: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn what_was_never_applied_is_corrected_by_another_apply() {
-    let kube = Kubernetes::share().await;
+async fn immutable_field_that_never_took_effect_can_be_corrected() {
+    let kube = Kubernetes::start_shared().await;
     let apply = async |spec: &str| {
         let applied = kube.apply(NAMESPACE, &cluster("corrected", spec)).await;
         applied.unwrap();
@@ -37,7 +37,7 @@ async fn what_was_never_applied_is_corrected_by_another_apply() {
     apply(&of_class("e2e-other")).await;
     let reason = Reason::InvalidSpec;
     let remedy = format!("set spec.storage.className to {class}");
-    kube.not_ready_saying::<Cluster>(NAMESPACE, "corrected", reason, &remedy)
+    kube.not_ready_with_message::<Cluster>(NAMESPACE, "corrected", reason, &remedy)
         .await;
     kube.start_cluster("corrected", &of_class(&class)).await;
 
@@ -55,12 +55,12 @@ async fn what_was_never_applied_is_corrected_by_another_apply() {
                   secret_access_key: b}}";
     kube.apply(NAMESPACE, secret).await.unwrap();
     apply(&mistyped("some-key")).await;
-    kube.replaced("corrected", &broker).await;
+    kube.await_replaced("corrected", &broker).await;
     let served = kube.ready::<Cluster>(NAMESPACE, "corrected").await;
     assert_eq!(served.status.unwrap().tier, None);
     let broker = uid(&kube.broker("corrected").await);
     apply(GOOD).await;
-    kube.replaced("corrected", &broker).await;
+    kube.await_replaced("corrected", &broker).await;
     kube.ready::<Cluster>(NAMESPACE, "corrected").await;
     kube.discard_cluster("corrected").await;
     kube.delete::<Secret>(NAMESPACE, "some-key").await;

@@ -33,12 +33,12 @@ async fn an_order_posted_to_one_service_is_saved_by_the_other() {
     let order = json!({"customer": "alice", "product": "tea", "quantity": 2});
     let post = client.post(&orders).header("Idempotency-Key", ID);
     let post = post.header("Content-Type", "application/json");
-    let answer = post.body(order.to_string()).send().await.unwrap();
-    assert!(answer.status().is_success(), "{answer:?}");
+    let response = post.body(order.to_string()).send().await.unwrap();
+    assert!(response.status().is_success(), "{response:?}");
     // This response is read from the database.
     let saved = kube.eventually("the order is saved", async || {
-        let answer = client.get(&orders).send().await.ok()?.text().await.ok()?;
-        let orders: Value = serde_json::from_str(&answer).ok()?;
+        let response = client.get(&orders).send().await.ok()?.text().await.ok()?;
+        let orders: Value = serde_json::from_str(&response).ok()?;
         Some(orders[0].clone()).filter(Value::is_object)
     });
     let saved = saved.await;

@@ -13,13 +13,13 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use kube::api::DeleteParams;
 use serde_json::json;
 
-use crate::several::Several;
+use crate::multi_broker::MultiBroker;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and kcat"]
 async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volume() {
     require(&[Tool::Kcat]);
-    let kube = Kubernetes::share().await;
+    let kube = Kubernetes::start_shared().await;
     let zone = "topology.kubernetes.io/zone";
     kubectl(&[
         "label",
@@ -28,7 +28,7 @@ async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volu
         &format!("{zone}=e2e"),
     ])
     .text();
-    let three = Several::start(&kube, "three", "replicas: 3").await;
+    let three = MultiBroker::start(&kube, "three", "replicas: 3").await;
     let declared: Topic = kube.ready(NAMESPACE, "three").await;
     let effective = declared.status.unwrap().effective.unwrap();
     assert_eq!(
@@ -45,9 +45,14 @@ async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volu
     roll(&three).await;
     three.scale(&client, 4).await;
     three.scale(&client, 3).await;
-    three.ask(json!({"replicas": 2})).await;
-    kube.not_ready_saying::<Cluster>(NAMESPACE, "three", Reason::ScaleInRefused, &three.topic())
-        .await;
+    three.patch(json!({"replicas": 2})).await;
+    kube.not_ready_with_message::<Cluster>(
+        NAMESPACE,
+        "three",
+        Reason::ScaleInRefused,
+        &three.topic(),
+    )
+    .await;
     three.change(json!({"replicas": 3})).await;
     three.lose_volume(0).await;
     three.finish(&client, load).await;
@@ -61,7 +66,7 @@ async fn three_brokers_lose_no_record_to_a_kill_a_rollout_scaling_or_a_lost_volu
     three.discard().await;
 }
 
-async fn a_shared_node_is_reported(three: &Several<'_>) {
+async fn a_shared_node_is_reported(three: &MultiBroker<'_>) {
     let brokers = three.brokers().await;
     let nodes: BTreeSet<_> = brokers.iter().map(|broker| &broker.node).collect();
     let home = tempfile::tempdir().unwrap();
@@ -85,21 +90,21 @@ async fn kafka_round_trip(kube: &Kubernetes) {
     assert_eq!(output.stdout, b"0\n1\n2\n", "{output:?}");
 }
 
-async fn kill_leader(three: &Several<'_>, client: &Client) {
+async fn kill_leader(three: &MultiBroker<'_>, client: &Client) {
     budget_allows(three, 1).await;
-    let (leader, at_once) = (
+    let (leader, immediately) = (
         three.leader(client).await,
         DeleteParams::default().grace_period(0),
     );
     three
         .kube
-        .delete_with::<Pod>(NAMESPACE, &leader, &at_once)
+        .delete_with::<Pod>(NAMESPACE, &leader, &immediately)
         .await;
     budget_allows(three, 0).await;
     budget_allows(three, 1).await;
 }
 
-async fn budget_allows(three: &Several<'_>, pods: i32) {
+async fn budget_allows(three: &MultiBroker<'_>, pods: i32) {
     let allows = |budget: &PodDisruptionBudget| {
         budget.spec.as_ref().unwrap().max_unavailable == Some(IntOrString::Int(pods))
     };
@@ -110,7 +115,7 @@ async fn budget_allows(three: &Several<'_>, pods: i32) {
 }
 
 /// Triggers a rolling restart, and asserts that every pod restarts and never two at once.
-async fn roll(three: &Several<'_>) {
+async fn roll(three: &MultiBroker<'_>) {
     let before = three.pod_uids().await;
     let two_are_down = |cluster: &Cluster| cluster.status.as_ref().unwrap().ready_replicas < 2;
     tokio::select! {

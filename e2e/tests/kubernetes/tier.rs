@@ -28,18 +28,18 @@ async fn a_topic_is_tiered_to_s3_and_read_back_from_there() {
     let storage = kube.object_storage().await;
     let spec = spec(&storage.tier("e2e/tiered", "tier-key"));
     waits_for_its_secret(&kube, &storage, &spec).await;
-    let mut history = tiered(&kube).await;
-    stays_in_its_bucket(&kube, &spec).await;
+    let mut history = fill_tiered_topic(&kube).await;
+    tier_cannot_be_moved_or_removed(&kube, &spec).await;
 
     // A recreated pod still serves the tiered records.
     let old = uid(&kube.broker("tiered").await);
     kube.delete::<Pod>(NAMESPACE, "tiered-0").await;
-    kube.replaced("tiered", &old).await;
-    intact(&kube, &history).await;
+    kube.await_replaced("tiered", &old).await;
+    assert_intact(&kube, &history).await;
     let forward = kube.forward("tiered").await;
     let client = forward.client().await;
-    history.merge(produce(&client, &full(), PARTITIONS, RECORDS).await);
-    let before = settled(&forward).await;
+    history.merge(produce(&client, &topic_name(), PARTITIONS, RECORDS).await);
+    let before = wait_until_tiered(&forward).await;
     drop(forward);
 
     // The bucket outlives the Cluster.
@@ -47,16 +47,16 @@ async fn a_topic_is_tiered_to_s3_and_read_back_from_there() {
     kube.await_gone::<Pod>(NAMESPACE, "tiered-0").await;
     kube.start_cluster("tiered", &spec).await;
     kube.ready::<Topic>(NAMESPACE, "tiered").await;
-    intact(&kube, &history).await;
+    assert_intact(&kube, &history).await;
     let forward = kube.forward("tiered").await;
-    let after = settled(&forward).await;
+    let after = wait_until_tiered(&forward).await;
     assert_eq!(after[0].tiered_segments, before[0].tiered_segments);
 
     kube.discard_object_storage().await;
     let client = forward.client().await;
-    produce(&client, &full(), PARTITIONS, RECORDS).await;
+    produce(&client, &topic_name(), PARTITIONS, RECORDS).await;
     drop(forward);
-    says_that_its_tier_is_away(&kube).await;
+    reports_tier_unavailable(&kube).await;
 
     kube.delete::<Topic>(NAMESPACE, "tiered").await;
     kube.discard_cluster("tiered").await;
@@ -64,7 +64,7 @@ async fn a_topic_is_tiered_to_s3_and_read_back_from_there() {
 }
 
 /// A broker's finding appears in the Cluster's status and in `kubectl get`.
-async fn says_that_its_tier_is_away(kube: &Kubernetes) {
+async fn reports_tier_unavailable(kube: &Kubernetes) {
     let start = Instant::now();
     let finding = kube
         .eventually(
@@ -87,7 +87,7 @@ fn spec(tier: &str) -> String {
     format!("{{storage: {{size: 1Gi}}, {QUICK}, tier: {tier}}}")
 }
 
-fn full() -> String {
+fn topic_name() -> String {
     format!("{NAMESPACE}/tiered")
 }
 
@@ -109,11 +109,11 @@ async fn waits_for_its_secret(kube: &Kubernetes, storage: &ObjectStorage, spec: 
 }
 
 /// A tier that holds records cannot be moved or removed, and the broker keeps running.
-async fn stays_in_its_bucket(kube: &Kubernetes, spec: &str) {
+async fn tier_cannot_be_moved_or_removed(kube: &Kubernetes, spec: &str) {
     let before = uid(&kube.broker("tiered").await);
     let moved = spec.replace("e2e/tiered", "e2e/moved");
     let removed = format!("{{storage: {{size: 1Gi}}, {QUICK}}}");
-    for (wrong, said) in [
+    for (wrong, expected) in [
         (moved, "spec.tier names s3://tier/e2e/moved"),
         (removed, "spec.tier is not set"),
     ] {
@@ -122,7 +122,7 @@ async fn stays_in_its_bucket(kube: &Kubernetes, spec: &str) {
             .unwrap();
         let reason = Reason::InvalidSpec;
         let message = kube
-            .not_ready_saying::<Cluster>(NAMESPACE, "tiered", reason, said)
+            .not_ready_with_message::<Cluster>(NAMESPACE, "tiered", reason, expected)
             .await;
         assert!(message.contains("are in s3://tier/e2e/tiered"), "{message}");
     }
@@ -132,12 +132,14 @@ async fn stays_in_its_bucket(kube: &Kubernetes, spec: &str) {
 }
 
 /// Creates a Topic whose local copies are deleted immediately, fills it and reads everything back.
-async fn tiered(kube: &Kubernetes) -> History {
-    let of = format!(
+async fn fill_tiered_topic(kube: &Kubernetes) -> History {
+    let topic_spec = format!(
         "{{clusterRef: {{name: tiered}}, partitions: {PARTITIONS}, tiering: true, \
          localRetention: {{time: 0s}}}}"
     );
-    kube.apply(NAMESPACE, &topic("tiered", &of)).await.unwrap();
+    kube.apply(NAMESPACE, &topic("tiered", &topic_spec))
+        .await
+        .unwrap();
     let topic: Topic = kube.ready(NAMESPACE, "tiered").await;
     let status = serde_yaml::to_string(&topic.status).unwrap();
     assert!(status.contains("tiering: true"), "{status}");
@@ -146,8 +148,8 @@ async fn tiered(kube: &Kubernetes) -> History {
     let forward = kube.forward("tiered").await;
     let client = forward.client().await;
     let start = Instant::now();
-    let history = produce(&client, &full(), PARTITIONS, RECORDS).await;
-    let status = settled(&forward).await;
+    let history = produce(&client, &topic_name(), PARTITIONS, RECORDS).await;
+    let status = wait_until_tiered(&forward).await;
     eprintln!(
         "{RECORDS} records stored and tiered in {:.1?}",
         start.elapsed()
@@ -159,22 +161,22 @@ async fn tiered(kube: &Kubernetes) -> History {
             partition.tier_end_offset
         );
     }
-    intact(kube, &history).await;
-    let shown = headwater(&forward, &["tier", "status", &full()]);
-    eprintln!("{shown}");
-    assert!(shown.contains("s3://tier/e2e/tiered?"), "{shown}");
+    assert_intact(kube, &history).await;
+    let output = headwater(&forward, &["tier", "status", &topic_name()]);
+    eprintln!("{output}");
+    assert!(output.contains("s3://tier/e2e/tiered?"), "{output}");
     history
 }
 
 /// Asserts that all records are readable and that the tier verifies.
-async fn intact(kube: &Kubernetes, history: &History) {
+async fn assert_intact(kube: &Kubernetes, history: &History) {
     let forward = kube.forward("tiered").await;
-    expect_intact(&forward.client().await, &full(), history).await;
+    expect_intact(&forward.client().await, &topic_name(), history).await;
     headwater(&forward, &["tier", "verify"]);
 }
 
 /// Waits until only active segments remain on disk.
-async fn settled(forward: &Forward) -> Vec<PartitionTierStatus> {
+async fn wait_until_tiered(forward: &Forward) -> Vec<PartitionTierStatus> {
     let admin = forward.client().await.admin();
     let is_settled = |partition: &PartitionTierStatus| {
         partition.backlog_segments == 0
@@ -184,7 +186,11 @@ async fn settled(forward: &Forward) -> Vec<PartitionTierStatus> {
     Wait::seconds(60)
         .every_ms(100)
         .until("the tier settles", async || {
-            let status = admin.tier_status(&[&full()]).await.unwrap().partitions;
+            let status = admin
+                .tier_status(&[&topic_name()])
+                .await
+                .unwrap()
+                .partitions;
             observe(status, |status| status.iter().all(is_settled))
         })
         .await
@@ -192,17 +198,17 @@ async fn settled(forward: &Forward) -> Vec<PartitionTierStatus> {
 
 fn headwater(forward: &Forward, arguments: &[&str]) -> String {
     let output = headwater_e2e::headwater(&forward.endpoint(), arguments);
-    let talk = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(
         output.status.success(),
-        "headwater {arguments:?} has failed: {talk}"
+        "headwater {arguments:?} has failed: {stderr}"
     );
     String::from_utf8(output.stdout).unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and versitygw"]
-async fn a_bucket_that_is_not_there_is_corrected_by_another_apply() {
+async fn a_missing_bucket_is_corrected_by_another_apply() {
     let kube = Kubernetes::start().await;
     let storage = kube.object_storage().await;
     kube.apply(NAMESPACE, &storage.secret("other-key"))
@@ -215,7 +221,7 @@ async fn a_bucket_that_is_not_there_is_corrected_by_another_apply() {
         .unwrap();
     let reason = Reason::BrokerFailing;
     let message = kube
-        .not_ready_saying::<Cluster>(NAMESPACE, "found", reason, "bucket")
+        .not_ready_with_message::<Cluster>(NAMESPACE, "found", reason, "bucket")
         .await;
     eprintln!("{}: {message}", reason.as_str());
     let found = kube.start_cluster("found", &good).await;

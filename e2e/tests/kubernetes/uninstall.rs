@@ -9,11 +9,11 @@ use headwater_e2e::kubernetes::{
 use kube::ResourceExt as _;
 
 /// Upper bound for a deletion that no finalizer blocks.
-const AT_ONCE: Duration = Duration::from_secs(30);
+const UNBLOCKED_DELETION_MAX: Duration = Duration::from_secs(30);
 
 const PARTITIONS: u32 = 2;
 
-fn of_shared(name: &str, more: &str) -> String {
+fn shared_cluster_topic(name: &str, more: &str) -> String {
     let reference = format!("{{name: {SHARED}, namespace: {NAMESPACE}}}");
     topic(name, &format!("{{clusterRef: {reference}{more}}}"))
 }
@@ -30,14 +30,14 @@ async fn share_with(kube: &Kubernetes, namespace: &str) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn an_operator_uninstalled_and_installed_again_harms_nothing_and_nothing_waits_for_it() {
+async fn reinstalling_the_operator_loses_nothing_and_blocks_no_deletion() {
     let kube = Kubernetes::start().await;
     let spec = "{storage: {size: 1Gi}, topicNamespaces: [\"*\"]}";
     let resource = kube.start_cluster(SHARED, spec).await;
     let name = format!("{NAMESPACE}/survives");
-    let survives = of_shared("survives", &format!(", partitions: {PARTITIONS}"));
+    let survives = shared_cluster_topic("survives", &format!(", partitions: {PARTITIONS}"));
     kube.apply(NAMESPACE, &survives).await.unwrap();
-    let dropped = of_shared("dropped-later", ", deletionPolicy: Delete");
+    let dropped = shared_cluster_topic("dropped-later", ", deletionPolicy: Delete");
     kube.apply(NAMESPACE, &dropped).await.unwrap();
     let before: Topic = kube.ready(NAMESPACE, "survives").await;
     kube.ready::<Topic>(NAMESPACE, "dropped-later").await;
@@ -46,23 +46,29 @@ async fn an_operator_uninstalled_and_installed_again_harms_nothing_and_nothing_w
     let client = forward.client().await;
     let mut history = produce(&client, &name, PARTITIONS, 500).await;
 
-    let left = kube
-        .with_namespace("left", async |left: &str| {
+    let namespace = kube
+        .with_namespace("left", async |namespace: &str| {
             for number in 0..3 {
-                let kept = of_shared(&format!("kept-{number}"), "");
-                kube.apply(left, &kept).await.unwrap();
-                kube.ready::<Topic>(left, &format!("kept-{number}")).await;
+                let kept = shared_cluster_topic(&format!("kept-{number}"), "");
+                kube.apply(namespace, &kept).await.unwrap();
+                kube.ready::<Topic>(namespace, &format!("kept-{number}"))
+                    .await;
             }
             kube.uninstall(&[]).await;
             let start = Instant::now();
-            kube.delete_namespace(left).await;
+            kube.delete_namespace(namespace).await;
             let took = start.elapsed();
             eprintln!("a namespace of Topics is gone without an operator after {took:?}");
-            left.to_owned()
+            namespace.to_owned()
         })
         .await;
     assert_eq!(
-        client.admin().list_topics(Some(&left)).await.unwrap().len(),
+        client
+            .admin()
+            .list_topics(Some(&namespace))
+            .await
+            .unwrap()
+            .len(),
         3
     );
 
@@ -77,7 +83,7 @@ async fn an_operator_uninstalled_and_installed_again_harms_nothing_and_nothing_w
         "{:?}",
         released.finalizers()
     );
-    goes_at_once(&kube, NAMESPACE, "dropped-later").await;
+    assert_deleted_promptly(&kube, NAMESPACE, "dropped-later").await;
     let stays = client
         .admin()
         .get_topic(&format!("{NAMESPACE}/dropped-later"))
@@ -104,7 +110,7 @@ async fn an_operator_uninstalled_and_installed_again_harms_nothing_and_nothing_w
     expect_intact(&client, &name, &history).await;
 
     kube.delete::<Topic>(NAMESPACE, "survives").await;
-    for topic in client.admin().list_topics(Some(&left)).await.unwrap() {
+    for topic in client.admin().list_topics(Some(&namespace)).await.unwrap() {
         client
             .admin()
             .delete_topic(&topic.name, None)
@@ -115,14 +121,17 @@ async fn an_operator_uninstalled_and_installed_again_harms_nothing_and_nothing_w
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn what_waits_for_an_operator_that_was_removed_by_force_is_unstuck() {
+async fn unstick_unblocks_deletions_after_a_forced_uninstall() {
     let kube = Kubernetes::start().await;
     kube.shared().await;
     kube.with_namespace("stuck", async |stuck: &str| {
         share_with(&kube, stuck).await;
-        kube.apply(stuck, &of_shared("stuck", ", deletionPolicy: Delete"))
-            .await
-            .unwrap();
+        kube.apply(
+            stuck,
+            &shared_cluster_topic("stuck", ", deletionPolicy: Delete"),
+        )
+        .await
+        .unwrap();
         kube.ready::<Topic>(stuck, "stuck").await;
         kube.uninstall(&["--no-hooks"]).await;
         kubectl(&[
@@ -139,10 +148,10 @@ async fn what_waits_for_an_operator_that_was_removed_by_force_is_unstuck() {
 
         let home = tempfile::tempdir().unwrap();
         let unstick = |more: &str| headwater(home.path(), &["k8s", "unstick", "-n", stuck, more]);
-        let said = unstick("--dry-run").text();
+        let output = unstick("--dry-run").text();
         assert!(
-            said.contains("stuck/stuck") || said.contains("/stuck,"),
-            "{said}"
+            output.contains("stuck/stuck") || output.contains("/stuck,"),
+            "{output}"
         );
         assert_eq!(uid(&kube.get::<Topic>(stuck, "stuck").await), uid(&waiting));
         unstick("--yes").text();
@@ -164,15 +173,18 @@ async fn what_waits_for_an_operator_that_was_removed_by_force_is_unstuck() {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn a_namespace_of_topics_with_policy_delete_goes_with_their_records() {
+async fn deleting_a_namespace_deletes_its_topics_with_policy_delete() {
     let kube = Kubernetes::start().await;
     kube.shared().await;
     let name = kube
         .with_namespace("tidy", async |tidy: &str| {
             share_with(&kube, tidy).await;
-            kube.apply(tidy, &of_shared("gone", ", deletionPolicy: Delete"))
-                .await
-                .unwrap();
+            kube.apply(
+                tidy,
+                &shared_cluster_topic("gone", ", deletionPolicy: Delete"),
+            )
+            .await
+            .unwrap();
             kube.ready::<Topic>(tidy, "gone").await;
             tidy.to_owned()
         })
@@ -183,12 +195,12 @@ async fn a_namespace_of_topics_with_policy_delete_goes_with_their_records() {
     kube.shared().await;
 }
 
-async fn goes_at_once(kube: &Kubernetes, namespace: &str, name: &str) {
+async fn assert_deleted_promptly(kube: &Kubernetes, namespace: &str, name: &str) {
     let start = Instant::now();
     kube.delete::<Topic>(namespace, name).await;
     kube.await_gone::<Topic>(namespace, name).await;
     assert!(
-        start.elapsed() < AT_ONCE,
+        start.elapsed() < UNBLOCKED_DELETION_MAX,
         "{name} took {:?}",
         start.elapsed()
     );

@@ -13,11 +13,11 @@ use tokio::task::JoinSet;
 use crate::shop::Shop;
 
 /// Retry backoff while a service is down.
-const PAUSE: Duration = Duration::from_millis(50);
+const BACKOFF: Duration = Duration::from_millis(50);
 /// One in this many orders is for a product that does not exist.
-const ONE_IMPOSSIBLE_OF: u32 = 25;
+const INVALID_ORDER_ONE_IN: u32 = 25;
 /// One in this many orders is posted again after it was accepted.
-const ONE_REPEATED_OF: u32 = 10;
+const REPEATED_ORDER_ONE_IN: u32 = 10;
 
 /// An order that was accepted.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub(crate) struct Order {
     /// The idempotency key.
     pub(crate) id: String,
     /// Whether the product exists.
-    pub(crate) possible: bool,
+    pub(crate) is_valid: bool,
 }
 
 /// Each customer's accepted orders, in order.
@@ -41,16 +41,16 @@ pub(crate) struct Customers {
 impl Customers {
     /// Starts `count` customers that post `orders` each, as far as [`Customers::allow`] permits.
     pub(crate) fn start(shop: &Shop, count: usize, orders: usize, seed: u64) -> Customers {
-        let (told, accepted) = watch::channel(0);
-        let told = Arc::new(told);
+        let (counter, accepted) = watch::channel(0);
+        let counter = Arc::new(counter);
         let allowed = Arc::new(Semaphore::new(0));
         let mut tasks = JoinSet::new();
         for number in 0..count {
             let rng = StdRng::seed_from_u64(seed.wrapping_add(number as u64));
             let (client, url) = (shop.http.clone(), format!("{}/orders", shop.api.url()));
             let customer = format!("customer-{number}");
-            let (allowed, told) = (allowed.clone(), told.clone());
-            tasks.spawn(order(client, url, customer, orders, rng, allowed, told));
+            let (allowed, counter) = (allowed.clone(), counter.clone());
+            tasks.spawn(order(client, url, customer, orders, rng, allowed, counter));
         }
         Customers {
             tasks,
@@ -90,13 +90,13 @@ async fn order(
     let mut history = Vec::new();
     for _ in 0..orders {
         allowed.acquire().await.expect("it stays open").forget();
-        let possible = !rng.random_ratio(1, ONE_IMPOSSIBLE_OF);
-        let product = if possible { "tea" } else { "moon" };
+        let is_valid = !rng.random_ratio(1, INVALID_ORDER_ONE_IN);
+        let product = if is_valid { "tea" } else { "moon" };
         let body = json!({"customer": customer, "product": product, "quantity": 1});
         let id = uuid::Builder::from_random_bytes(rng.random())
             .into_uuid()
             .to_string();
-        let times = if rng.random_ratio(1, ONE_REPEATED_OF) {
+        let times = if rng.random_ratio(1, REPEATED_ORDER_ONE_IN) {
             2
         } else {
             1
@@ -104,7 +104,7 @@ async fn order(
         for _ in 0..times {
             post(&client, &url, &id, &body).await;
         }
-        history.push(Order { id, possible });
+        history.push(Order { id, is_valid });
         accepted.send_modify(|accepted| *accepted += 1);
     }
     (customer, history)
@@ -117,10 +117,10 @@ async fn post(client: &Client, url: &str, id: &str, body: &Value) {
             .header("Idempotency-Key", id)
             .header("Content-Type", "application/json")
             .body(body.to_string());
-        match request.send().await.map(|answer| answer.status()) {
+        match request.send().await.map(|response| response.status()) {
             Ok(StatusCode::ACCEPTED) => return,
             Ok(status) => assert!(status.is_server_error(), "{body} got status {status}"),
-            Err(_away) => tokio::time::sleep(PAUSE).await,
+            Err(_unavailable) => tokio::time::sleep(BACKOFF).await,
         }
     }
 }

@@ -20,7 +20,7 @@ pub(crate) async fn orders_arrive(shop: &Shop) {
         let json = line.find('{').expect("an order is JSON");
         let order: Value = serde_json::from_str(&line[json..]).expect("an order is JSON");
         let id = order["id"].as_str().expect("an order has an id").to_owned();
-        Order { id, possible: true }
+        Order { id, is_valid: true }
     });
     let orders: Vec<Order> = orders.collect();
     assert_eq!(orders.len(), 3, "{read}");

@@ -27,14 +27,14 @@ use shop::Shop;
 const CUSTOMERS: usize = 20;
 const PARTITIONS: u32 = 3;
 /// Longer than any run that makes progress.
-const PATIENCE: Duration = Duration::from_secs(3600);
+const TIMEOUT: Duration = Duration::from_secs(3600);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a JDK and Maven"]
 async fn kills_lose_and_duplicate_no_order_on_three_brokers() {
     require(&[Tool::Java, Tool::Maven]);
-    let folder = tempfile::tempdir().unwrap();
-    kill_under_load(Database::H2(folder.path().join("orders")), 3).await;
+    let directory = tempfile::tempdir().unwrap();
+    kill_under_load(Database::H2(directory.path().join("orders")), 3).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -71,7 +71,7 @@ async fn kill_under_load(database: Database, brokers: usize) {
         shop.wait_until_processed(&accepted).await;
         (accepted, posted)
     };
-    let (accepted, posted) = tokio::time::timeout(PATIENCE, work)
+    let (accepted, posted) = tokio::time::timeout(TIMEOUT, work)
         .await
         .expect("the run finishes in time");
     eprintln!(
@@ -81,7 +81,7 @@ async fn kill_under_load(database: Database, brokers: usize) {
 
     let letters = dead_letters(&shop).await;
     for (customer, orders) in &accepted {
-        for order in orders.iter().filter(|order| !order.possible) {
+        for order in orders.iter().filter(|order| !order.is_valid) {
             let letter = letters.iter().any(|(key, reason, value)| {
                 key == customer && reason.contains("no such product") && value.contains(&order.id)
             });
@@ -94,22 +94,22 @@ async fn kill_under_load(database: Database, brokers: usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a JDK, Maven, Go, Python and what examples/check installs"]
-async fn orders_arrive_from_everywhere_and_what_is_none_holds_nobody_up() {
+async fn orders_arrive_from_every_client_and_invalid_ones_block_nothing() {
     require(&[Tool::Java, Tool::Maven, Tool::Go, Tool::Python, Tool::Node]);
-    let folder = tempfile::tempdir().unwrap();
-    let shop = Shop::open(Database::H2(folder.path().join("orders")), 1);
-    what_is_no_order_becomes_a_dead_letter(&shop).await;
-    page::shows_what_becomes_of_an_order(&shop);
+    let directory = tempfile::tempdir().unwrap();
+    let shop = Shop::open(Database::H2(directory.path().join("orders")), 1);
+    invalid_orders_become_dead_letters(&shop).await;
+    page::shows_the_progress_of_an_order(&shop);
     grpc::orders_arrive(&shop).await;
 }
 
-async fn what_is_no_order_becomes_a_dead_letter(shop: &Shop) {
+async fn invalid_orders_become_dead_letters(shop: &Shop) {
     let client = shop.brokers[0].client().await;
     let producer = client.producer(ProducerConfig::new()).unwrap();
     let nulls = r#"{"id":null,"customer":"eve","product":"tea","quantity":1}"#;
-    let wrong = ["no JSON", nulls, "", "[]"];
+    let invalid = ["no JSON", nulls, "", "[]"];
     for partition in 0..PARTITIONS {
-        for value in wrong {
+        for value in invalid {
             let record = ProducerRecord::new("orders", value).key("eve");
             producer
                 .send(record.partition(partition))
@@ -123,7 +123,7 @@ async fn what_is_no_order_becomes_a_dead_letter(shop: &Shop) {
     let accepted = Customers::start(shop, CUSTOMERS, 1, 1).finish().await;
     shop.wait_until_processed(&accepted).await;
     let letters = dead_letters(shop).await;
-    for value in wrong {
+    for value in invalid {
         assert!(
             letters.iter().any(|letter| letter.2 == value),
             "{value} is missing: {letters:#?}"
@@ -165,7 +165,7 @@ fn saved(database: &Database) -> BTreeMap<String, Vec<Order>> {
         };
         saved.entry(customer.to_owned()).or_default().push(Order {
             id: id.to_owned(),
-            possible: state == "confirmed",
+            is_valid: state == "confirmed",
         });
     }
     saved

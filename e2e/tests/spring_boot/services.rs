@@ -9,7 +9,7 @@ use std::time::Duration;
 use headwater_e2e::{Process, free_port, repository};
 
 /// Maximum time for a service to start listening. Allows for a JVM on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(180);
+const TIMEOUT: Duration = Duration::from_secs(180);
 
 /// The example's directory. Builds both services on first use.
 static EXAMPLE: LazyLock<PathBuf> = LazyLock::new(|| {
@@ -27,7 +27,7 @@ pub(crate) struct Service {
     name: &'static str,
     port: u16,
     environment: Vec<(&'static str, String)>,
-    folder: PathBuf,
+    directory: PathBuf,
     process: Process,
 }
 
@@ -37,15 +37,15 @@ impl Service {
     pub(crate) fn start(
         name: &'static str,
         environment: Vec<(&'static str, String)>,
-        folder: &Path,
+        directory: &Path,
     ) -> Service {
         let port = free_port();
         let mut service = Service {
-            process: spawn(name, port, &environment, folder),
+            process: spawn(name, port, &environment, directory),
             name,
             port,
             environment,
-            folder: folder.to_owned(),
+            directory: directory.to_owned(),
         };
         service.wait_ready();
         service
@@ -58,25 +58,25 @@ impl Service {
     /// Kills the service with SIGKILL and restarts it on the same port.
     pub(crate) fn kill_and_restart(&mut self) {
         self.process.kill();
-        self.process = spawn(self.name, self.port, &self.environment, &self.folder);
+        self.process = spawn(self.name, self.port, &self.environment, &self.directory);
         self.wait_ready();
     }
 
     /// Stops the service gracefully and waits for it to exit.
     pub(crate) fn stop(&mut self) {
-        let ended = self.process.stop(PATIENCE);
-        assert!(ended.is_some(), "{} does not stop", self.name);
+        let status = self.process.stop(TIMEOUT);
+        assert!(status.is_some(), "{} does not stop", self.name);
     }
 
     fn wait_ready(&mut self) {
-        let ready = self.process.wait_until_it_listens(self.port, PATIENCE);
-        if let Err(why) = ready {
-            panic!("{}: {why}\n{}", self.name, self.log());
+        let ready = self.process.wait_until_listening(self.port, TIMEOUT);
+        if let Err(error) = ready {
+            panic!("{}: {error}\n{}", self.name, self.log());
         }
     }
 
     fn log(&self) -> String {
-        std::fs::read_to_string(log(&self.folder, self.name)).unwrap_or_default()
+        std::fs::read_to_string(log(&self.directory, self.name)).unwrap_or_default()
     }
 }
 
@@ -100,15 +100,15 @@ pub(crate) fn h2(arguments: &[&str]) {
     assert!(status.expect("java runs").success(), "{arguments:?}");
 }
 
-fn log(folder: &Path, name: &str) -> PathBuf {
-    folder.join(name).with_extension("log")
+fn log(directory: &Path, name: &str) -> PathBuf {
+    directory.join(name).with_extension("log")
 }
 
-fn spawn(name: &str, port: u16, environment: &[(&str, String)], folder: &Path) -> Process {
+fn spawn(name: &str, port: u16, environment: &[(&str, String)], directory: &Path) -> Process {
     let log = File::options()
         .create(true)
         .append(true)
-        .open(log(folder, name))
+        .open(log(directory, name))
         .expect("the log can be written");
     let mut command = Command::new("java");
     command

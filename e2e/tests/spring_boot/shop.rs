@@ -11,7 +11,7 @@ use crate::customers::Accepted;
 use crate::database::Database;
 use crate::services::Service;
 
-const WAIT: Wait = Wait::up_to(crate::PATIENCE);
+const WAIT: Wait = Wait::up_to(crate::TIMEOUT);
 
 /// The example's processes. Killed when dropped, the services first.
 pub(crate) struct Shop {
@@ -104,7 +104,7 @@ impl Shop {
 
 /// Returns the id of the newest order, if there is one and the processor responds.
 async fn newest(client: &Client, url: &str) -> Option<String> {
-    let answer = client.get(url).send().await.ok()?.text().await.ok()?;
-    let orders: Value = serde_json::from_str(&answer).ok()?;
+    let response = client.get(url).send().await.ok()?.text().await.ok()?;
+    let orders: Value = serde_json::from_str(&response).ok()?;
     orders[0]["id"].as_str().map(str::to_owned)
 }

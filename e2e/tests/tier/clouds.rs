@@ -6,35 +6,35 @@ use std::path::Path;
 use headwater_e2e::{Broker, BrokerOptions};
 
 use crate::emulators::{Azurite, FakeGcs};
-use crate::flights::many;
-use crate::stage::{Credentials, Stage, together};
-use crate::there_and_back::there_and_back;
+use crate::flights::year_of_flights;
+use crate::harness::{Credentials, TieredBroker, lock_shared};
+use crate::round_trip::assert_round_trip;
 
 const MIB: u64 = 1 << 20;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs azurite and HEADWATER_FLIGHTS"]
-async fn flights_come_back_from_azurite_as_they_went_in() {
+async fn flights_round_trip_through_azurite() {
     let server = Azurite::start();
-    let _turn = together().await;
-    let credentials = Credentials::of(&[("account_key", server.account_key())]);
-    let stage = Stage::in_bucket(&server.url("e2e"), &credentials, MIB);
-    there_and_back(stage, 1, &many(), &server.url("e2e")).await;
+    let _guard = lock_shared().await;
+    let credentials = Credentials::from_files(&[("account_key", server.account_key())]);
+    let harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, MIB);
+    assert_round_trip(harness, 1, &year_of_flights(), &server.url("e2e")).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs fake-gcs-server and HEADWATER_FLIGHTS"]
-async fn flights_come_back_from_fake_gcs_server_as_they_went_in() {
+async fn flights_round_trip_through_fake_gcs_server() {
     let server = FakeGcs::start();
-    let _turn = together().await;
-    let credentials = Credentials::of(&[("credential.json", server.credential())]);
-    let stage = Stage::in_bucket(&server.url("e2e"), &credentials, MIB);
-    there_and_back(stage, 1, &many(), &server.url("e2e")).await;
+    let _guard = lock_shared().await;
+    let credentials = Credentials::from_files(&[("credential.json", server.credential())]);
+    let harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, MIB);
+    assert_round_trip(harness, 1, &year_of_flights(), &server.url("e2e")).await;
 }
 
 /// The request signing library logs the whole content of a credentials file that it cannot parse.
 #[test]
-fn what_is_in_credentials_is_not_logged() {
+fn credential_contents_are_not_logged() {
     const SECRET: &str = "aHVzaC1odXNoLWh1c2g=";
     let json = format!("{{\"type\":\"external_account\",\"private_key\":\"{SECRET}\"}}");
     let cases: [(&str, &[(&str, &str)]); 3] = [
@@ -52,7 +52,7 @@ fn what_is_in_credentials_is_not_logged() {
         ),
     ];
     for (url, files) in cases {
-        let credentials = Credentials::of(files);
+        let credentials = Credentials::from_files(files);
         let log = log_of(url, credentials.path());
         assert!(
             log.contains("the tier's object store is unavailable"),

@@ -9,27 +9,27 @@ use headwater_e2e::Versitygw;
 use headwater_tier::store::suite;
 
 use crate::emulators::{Azurite, FakeGcs};
-use crate::stage::{Credentials, together};
+use crate::harness::{Credentials, lock_shared};
 
 /// The multipart part size that brokers use.
 const PART_BYTES: usize = 5 << 20;
 
 /// Runs the suite. Each of its tests gets its own prefix.
-async fn keeps_the_contract(
+async fn run_contract_suite(
     url: impl Fn(&str) -> String,
     credentials: &Credentials,
     part_bytes: usize,
 ) {
-    let _turn = together().await;
+    let _guard = lock_shared().await;
     let options = StoreOptions {
         part_bytes,
         retry_delay_min: Duration::from_millis(1),
         ..StoreOptions::default()
     };
-    let made = Cell::new(0);
+    let created = Cell::new(0);
     suite::run(async || {
-        made.set(made.get() + 1);
-        let (url, dir) = (url(&format!("run/{}", made.get())), credentials.path());
+        created.set(created.get() + 1);
+        let (url, dir) = (url(&format!("run/{}", created.get())), credentials.path());
         let metrics = StoreMetrics::default();
         store::open(&url, Some(dir), Path::new("."), &options, &metrics).unwrap()
     })
@@ -38,26 +38,26 @@ async fn keeps_the_contract(
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs versitygw"]
-async fn versitygw_keeps_the_contract() {
+async fn versitygw_passes_the_contract_suite() {
     let server = Versitygw::start();
     let credentials = Credentials::new(server.root());
-    keeps_the_contract(|prefix| server.url(prefix), &credentials, PART_BYTES).await;
+    run_contract_suite(|prefix| server.url(prefix), &credentials, PART_BYTES).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs azurite"]
-async fn azurite_keeps_the_contract() {
+async fn azurite_passes_the_contract_suite() {
     let server = Azurite::start();
-    let credentials = Credentials::of(&[("account_key", server.account_key())]);
-    keeps_the_contract(|prefix| server.url(prefix), &credentials, PART_BYTES).await;
+    let credentials = Credentials::from_files(&[("account_key", server.account_key())]);
+    run_contract_suite(|prefix| server.url(prefix), &credentials, PART_BYTES).await;
 }
 
 /// fake-gcs-server does not support opendal's (0.59.5) multipart uploads, so the part size exceeds
 /// every object of the suite.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs fake-gcs-server"]
-async fn fake_gcs_server_keeps_the_contract() {
+async fn fake_gcs_server_passes_the_contract_suite() {
     let server = FakeGcs::start();
-    let credentials = Credentials::of(&[("credential.json", server.credential())]);
-    keeps_the_contract(|prefix| server.url(prefix), &credentials, 16 << 20).await;
+    let credentials = Credentials::from_files(&[("credential.json", server.credential())]);
+    run_contract_suite(|prefix| server.url(prefix), &credentials, 16 << 20).await;
 }

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 
 use headwater_e2e::Versitygw;
 
-use crate::stage::{Credentials, SMALLEST, Stage, segment_objects, together};
+use crate::harness::{Credentials, SEGMENT_BYTES_MIN, TieredBroker, lock_shared, segment_objects};
 
 /// Exit code of `headwater consume` after partial output.
-const PARTLY: i32 = 5;
+const EXIT_PARTIAL: i32 = 5;
 
 /// A position that exists in every segment: batch sizes depend on timing, and a segment may hold a
 /// single record.
@@ -20,23 +20,23 @@ struct Damage {
     /// The problem kind that `tier verify` reports.
     kind: &'static str,
     /// Whether `--quick` detects it.
-    is_quickly_seen: bool,
-    harm: fn(&Path),
+    is_found_by_quick: bool,
+    apply: fn(&Path),
 }
 
 const DAMAGE: [Damage; 3] = [
     Damage {
         kind: "length",
-        is_quickly_seen: true,
-        harm: |object| {
+        is_found_by_quick: true,
+        apply: |object| {
             let file = File::options().write(true).open(object).unwrap();
             file.set_len(file.metadata().unwrap().len() / 2).unwrap();
         },
     },
     Damage {
         kind: "checksum",
-        is_quickly_seen: false,
-        harm: |object| {
+        is_found_by_quick: false,
+        apply: |object| {
             let file = File::options().read(true).write(true).open(object).unwrap();
             let mut byte = [0];
             file.read_exact_at(&mut byte, IN_FIRST_RECORD).unwrap();
@@ -45,25 +45,27 @@ const DAMAGE: [Damage; 3] = [
     },
     Damage {
         kind: "missing",
-        is_quickly_seen: true,
-        harm: |object| std::fs::rename(object, aside(object)).unwrap(),
+        is_found_by_quick: true,
+        apply: |object| std::fs::rename(object, outside_bucket(object)).unwrap(),
     },
 ];
 
 /// A path outside the bucket, to move an object to.
-fn aside(object: &Path) -> PathBuf {
-    let mut folders = object.ancestors();
-    let data = folders.find(|folder| folder.ends_with("data")).unwrap();
+fn outside_bucket(object: &Path) -> PathBuf {
+    let mut directories = object.ancestors();
+    let data = directories
+        .find(|directory| directory.ends_with("data"))
+        .unwrap();
     data.with_file_name("aside")
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs versitygw"]
-async fn damaged_objects_are_named_and_disturb_nothing_else() {
+async fn damaged_objects_are_reported_and_affect_nothing_else() {
     let server = Versitygw::start();
-    let _turn = together().await;
+    let _guard = lock_shared().await;
     let credentials = Credentials::new(server.root());
-    let mut stage = Stage::in_bucket(&server.url("e2e"), &credentials, SMALLEST);
+    let mut harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, SEGMENT_BYTES_MIN);
     let scratch = tempfile::tempdir().unwrap();
     let file = scratch.path().join("lines");
     let lines: Vec<String> = (0..10_000)
@@ -71,24 +73,24 @@ async fn damaged_objects_are_named_and_disturb_nothing_else() {
         .collect();
     std::fs::write(&file, lines.join("\n")).unwrap();
     for topic in ["t", "other"] {
-        stage.run(&["topic", "create", topic, "--partitions", "1"]);
-        stage.run(&["produce", topic, "--file", file.to_str().unwrap()]);
-        stage.settled(topic).await;
+        harness.run(&["topic", "create", topic, "--partitions", "1"]);
+        harness.run(&["produce", topic, "--file", file.to_str().unwrap()]);
+        harness.await_settled(topic).await;
     }
-    stage.verify();
+    harness.verify();
     // Restart, because the broker's caches still hold intact data.
-    assert!(stage.broker.stop().success());
-    stage.broker.restart();
+    assert!(harness.broker.stop().success());
+    harness.broker.restart();
 
-    let topic_id = object_folder(&server, &stage, "t").await;
+    let topic_id = object_directory(&server, &harness, "t").await;
     let objects = segment_objects(&topic_id);
     assert!(objects.len() > 8, "{objects:?}");
-    let harmed: Vec<_> = DAMAGE
+    let damaged: Vec<_> = DAMAGE
         .iter()
         .zip(objects.iter().skip(1).step_by(2))
         .collect();
-    for (damage, object) in &harmed {
-        (damage.harm)(object);
+    for (damage, object) in &damaged {
+        (damage.apply)(object);
     }
     let key = |object: &Path| {
         object
@@ -97,52 +99,56 @@ async fn damaged_objects_are_named_and_disturb_nothing_else() {
             .to_owned()
     };
 
-    let (code, quick) = stage.refused(&["tier", "verify", "--quick"]);
-    let (whole_code, whole) = stage.refused(&["tier", "verify"]);
-    eprintln!("$ headwater tier verify\n{whole}");
-    assert_eq!((code, whole_code), (1, 1));
-    let mut place = 0;
-    for (damage, object) in &harmed {
+    let (code, quick) = harness.run_failing(&["tier", "verify", "--quick"]);
+    let (full_code, full) = harness.run_failing(&["tier", "verify"]);
+    eprintln!("$ headwater tier verify\n{full}");
+    assert_eq!((code, full_code), (1, 1));
+    let mut offset = 0;
+    for (damage, object) in &damaged {
         let key = key(object);
         let key = key.to_str().unwrap();
         assert_eq!(
             quick.contains(key),
-            damage.is_quickly_seen,
+            damage.is_found_by_quick,
             "{key} in:\n{quick}"
         );
-        let line = whole.lines().find(|line| line.contains(key));
-        let line = line.unwrap_or_else(|| panic!("{key} is not in:\n{whole}"));
+        let line = full.lines().find(|line| line.contains(key));
+        let line = line.unwrap_or_else(|| panic!("{key} is not in:\n{full}"));
         assert!(line.contains(damage.kind), "{line}");
 
         // The records before the object are read, then the damage is reported, and the records
         // after it are still readable.
-        let from = place.to_string();
-        let (code, said) = stage.refused(&["consume", "t", "--from", &from]);
-        let told = said.lines().skip_while(|line| line.contains("xxx"));
-        let told: Vec<&str> = told.collect();
-        let told = told.join("\n");
-        eprintln!("$ headwater consume t --from {from}\n{told}");
-        assert_eq!(code, PARTLY, "{told}");
+        let from = offset.to_string();
+        let (code, output) = harness.run_failing(&["consume", "t", "--from", &from]);
+        let messages = output.lines().skip_while(|line| line.contains("xxx"));
+        let messages: Vec<&str> = messages.collect();
+        let messages = messages.join("\n");
+        eprintln!("$ headwater consume t --from {from}\n{messages}");
+        assert_eq!(code, EXIT_PARTIAL, "{messages}");
         assert!(
-            told.contains("damaged") && told.contains(key),
-            "{key} in:\n{told}"
+            messages.contains("damaged") && messages.contains(key),
+            "{key} in:\n{messages}"
         );
-        let read = said.lines().take_while(|line| line.contains("xxx")).count();
+        let read = output
+            .lines()
+            .take_while(|line| line.contains("xxx"))
+            .count();
         let base = base_offset(object);
-        assert_eq!(read, base - place, "{told}");
+        assert_eq!(read, base - offset, "{messages}");
         assert!(
-            said.lines()
+            output
+                .lines()
                 .take(read)
-                .eq(lines[place..base].iter().map(String::as_str))
+                .eq(lines[offset..base].iter().map(String::as_str))
         );
-        place = next_base(&objects, object);
+        offset = next_base(&objects, object);
     }
-    let rest = stage.run(&["consume", "t", "--from", &place.to_string()]);
-    assert!(rest.lines().eq(lines[place..].iter().map(String::as_str)));
-    let other = stage.run(&["consume", "other"]);
+    let rest = harness.run(&["consume", "t", "--from", &offset.to_string()]);
+    assert!(rest.lines().eq(lines[offset..].iter().map(String::as_str)));
+    let other = harness.run(&["consume", "other"]);
     assert!(other.lines().eq(lines.iter().map(String::as_str)));
-    let findings = stage.findings().await;
-    for (_, object) in &harmed {
+    let findings = harness.findings().await;
+    for (_, object) in &damaged {
         let key = key(object);
         let named = |text: &str| text.contains(key.to_str().unwrap());
         assert!(
@@ -152,10 +158,10 @@ async fn damaged_objects_are_named_and_disturb_nothing_else() {
     }
 
     // A restored object is readable again.
-    let (_, missing) = harmed[2];
-    std::fs::rename(aside(missing), missing).unwrap();
+    let (_, missing) = damaged[2];
+    std::fs::rename(outside_bucket(missing), missing).unwrap();
     let from = base_offset(missing).to_string();
-    let rest = stage.run(&["consume", "t", "--from", &from]);
+    let rest = harness.run(&["consume", "t", "--from", &from]);
     assert!(
         rest.lines()
             .eq(lines[base_offset(missing)..].iter().map(String::as_str))
@@ -163,12 +169,12 @@ async fn damaged_objects_are_named_and_disturb_nothing_else() {
 }
 
 /// The directory that holds a topic's objects.
-async fn object_folder(server: &Versitygw, stage: &Stage, topic: &str) -> PathBuf {
-    let admin = stage.broker.client().await.admin();
+async fn object_directory(server: &Versitygw, harness: &TieredBroker, topic: &str) -> PathBuf {
+    let admin = harness.broker.client().await.admin();
     let id = admin.get_topic(topic).await.unwrap().topic_id;
     let cluster = std::fs::read_dir(server.bucket().join("e2e")).unwrap();
-    let mut folders = cluster.map(|entry| entry.unwrap().path().join(&id));
-    folders.find(|folder| folder.is_dir()).unwrap()
+    let mut directories = cluster.map(|entry| entry.unwrap().path().join(&id));
+    directories.find(|directory| directory.is_dir()).unwrap()
 }
 
 /// The first offset of a segment's object.

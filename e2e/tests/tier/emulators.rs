@@ -10,7 +10,7 @@ use headwater_e2e::{Process, free_port};
 /// Name of the container or bucket.
 const BUCKET: &str = "tier";
 /// Timeout for a server to start listening.
-const PATIENCE: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running emulator process.
 struct Server {
@@ -33,7 +33,7 @@ impl Server {
                 "cannot start {program}: {error}; install it with `{install}` and add it to PATH"
             )
         });
-        let listens = process.wait_until_it_listens(port, PATIENCE);
+        let listens = process.wait_until_listening(port, START_TIMEOUT);
         listens.unwrap_or_else(|why| panic!("{program}: {why}"));
         Server {
             _process: process,
@@ -70,10 +70,10 @@ impl Azurite {
         // Brokers do not create containers. A signed request does, sent with node, which azurite
         // needs anyway.
         let port = server.port.to_string();
-        let made = Command::new("node")
+        let created = Command::new("node")
             .args(["-e", MAKE_CONTAINER, &port, ACCOUNT, ACCOUNT_KEY, BUCKET])
             .status();
-        assert!(made.expect("node runs").success());
+        assert!(created.expect("node runs").success());
         Azurite(server)
     }
 
@@ -178,9 +178,9 @@ fn make_bucket(port: u16) {
         body.len()
     )
     .unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).unwrap();
-    assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
+    let mut response = String::new();
+    stream.read_to_string(&mut response).unwrap();
+    assert!(response.starts_with("HTTP/1.1 200"), "{response}");
 }
 
 /// fake-gcs-server needs no token, but Google clients require one.

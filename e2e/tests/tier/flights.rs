@@ -6,7 +6,7 @@ use headwater_e2e::all_flights;
 const TIMESTAMP: &str = "{\"timestamp_ms\":";
 
 /// All flights of 2013.
-pub(crate) fn many() -> String {
+pub(crate) fn year_of_flights() -> String {
     std::fs::read_to_string(all_flights()).unwrap()
 }
 

@@ -7,7 +7,7 @@ use headwater_e2e::{Load, Versitygw, read_all, seed};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 
-use crate::stage::{Credentials, SMALLEST, Stage, segment_objects, together};
+use crate::harness::{Credentials, SEGMENT_BYTES_MIN, TieredBroker, lock_shared, segment_objects};
 
 const PARTITIONS: u32 = 3;
 const KILLS: u32 = 15;
@@ -16,41 +16,41 @@ const KILLS: u32 = 15;
 #[ignore = "needs versitygw"]
 async fn a_broker_killed_while_it_uploads_loses_nothing() {
     let mut server = Versitygw::start();
-    let _turn = together().await;
+    let _guard = lock_shared().await;
     let mut rng = StdRng::seed_from_u64(seed());
     let credentials = Credentials::new(server.root());
-    let mut stage = Stage::in_bucket(&server.url("e2e"), &credentials, SMALLEST);
-    let client = stage.broker.client().await;
+    let mut harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, SEGMENT_BYTES_MIN);
+    let client = harness.broker.client().await;
     let admin = client.admin();
     let created = admin.create_topic("t", PARTITIONS, TopicConfig::default(), false);
     created.await.unwrap();
     let load = Load::start(&client, "t", PARTITIONS, 2);
     for number in 0..KILLS {
         tokio::time::sleep(Duration::from_millis(rng.random_range(100..1_500))).await;
-        stage.broker.kill();
+        harness.broker.kill();
         // Sometimes the store is killed too.
         if number % 5 == 4 {
             server.kill();
             server.restart();
         }
-        stage.broker.restart();
+        harness.broker.restart();
     }
     let history = load.finish().await;
-    let status = stage.settled("t").await;
+    let status = harness.await_settled("t").await;
 
-    let faults = history.faults(&read_all(&client, "t").await);
+    let violations = history.violations(&read_all(&client, "t").await);
     assert!(
-        faults.is_empty(),
+        violations.is_empty(),
         "{} faults: {:#?}",
-        faults.len(),
-        &faults[..faults.len().min(10)]
+        violations.len(),
+        &violations[..violations.len().min(10)]
     );
     assert_eq!(
         history.unknown_count(),
         0,
         "a restart must not leave outcomes unknown"
     );
-    let verified = stage.verify();
+    let verified = harness.verify();
     let named: i64 = status
         .iter()
         .map(|partition| partition.tiered_segments)

@@ -8,13 +8,13 @@ mod contract;
 mod credentials;
 mod damage;
 mod emulators;
-mod figures;
 mod flights;
-mod full;
+mod full_disk;
+mod harness;
 mod kills;
 mod outage;
 mod restore;
+mod round_trip;
 #[path = "../../../broker/tests/s3_server/mod.rs"]
 mod s3_server;
-mod stage;
-mod there_and_back;
+mod throughput;

@@ -8,13 +8,13 @@ use headwater_e2e::{Load, Versitygw, is_exhaustive, read_all};
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-use crate::stage::{Credentials, SMALLEST, Stage, together};
+use crate::harness::{Credentials, SEGMENT_BYTES_MIN, TieredBroker, lock_shared};
 
 const PARTITIONS: u32 = 3;
 /// Duration of the outage: long enough for many retries and a health finding, and for a tailing
 /// consumer to receive records that were never in the tier.
-const AWAY: Duration = Duration::from_secs(60);
-const AWAY_EXHAUSTIVE: Duration = Duration::from_secs(180);
+const OUTAGE: Duration = Duration::from_secs(60);
+const OUTAGE_EXHAUSTIVE: Duration = Duration::from_secs(180);
 const WINDOW: Duration = Duration::from_secs(5);
 /// Minimum fraction of the earlier produce rate during the outage. The load is paced far below the
 /// broker's capacity, so the outage should not show. Other tests share the machine and may cost
@@ -22,19 +22,19 @@ const WINDOW: Duration = Duration::from_secs(5);
 const RATE_SHARE_MIN: f64 = 0.5;
 /// Maximum gap for a tailing consumer under continuous load. It is as low as concurrent tests
 /// allow, and far below the timeout of a store request.
-const SILENCE_MAX: Duration = Duration::from_secs(10);
+const GAP_MAX: Duration = Duration::from_secs(10);
 /// Local copies are kept briefly, so that a tailing consumer that lags when the store fails does
 /// not depend on it.
 const LOCAL_RETENTION_MS: i64 = 5_000;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs versitygw"]
-async fn a_store_that_is_away_stops_no_producer_and_gets_everything_later() {
+async fn store_outage_blocks_no_producer_and_uploads_catch_up() {
     let mut server = Versitygw::start();
-    let _turn = together().await;
+    let _guard = lock_shared().await;
     let credentials = Credentials::new(server.root());
-    let stage = Stage::in_bucket(&server.url("e2e"), &credentials, SMALLEST);
-    let client = stage.broker.client().await;
+    let harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, SEGMENT_BYTES_MIN);
+    let client = harness.broker.client().await;
     let admin = client.admin();
     let config = TopicConfig {
         local_retention_ms: Some(LOCAL_RETENTION_MS),
@@ -44,44 +44,47 @@ async fn a_store_that_is_away_stops_no_producer_and_gets_everything_later() {
     created.await.unwrap();
     let tail = Tail::start(&client).await;
     let pause = Duration::from_micros(200);
-    let load = Load::start_gently(&client, "t", PARTITIONS, 2, pause);
-    let stored_first = stored(&stage).await;
+    let load = Load::start_throttled(&client, "t", PARTITIONS, 2, pause);
+    let stored_first = stored(&harness).await;
     tokio::time::sleep(WINDOW).await;
-    let stored_before = stored(&stage).await;
+    let stored_before = stored(&harness).await;
     let before = (stored_before - stored_first) / WINDOW.as_secs_f64();
 
     server.kill();
-    let gone = Instant::now();
-    let finding = stage.finding("TIER_UNAVAILABLE", true).await.unwrap();
+    let outage_start = Instant::now();
+    let finding = harness
+        .await_finding("TIER_UNAVAILABLE", true)
+        .await
+        .unwrap();
     eprintln!(
         "{}: {}; {}",
         finding.reason, finding.message, finding.remedy
     );
-    let shown = stage.run(&["tier", "status", "t"]);
-    eprintln!("$ headwater tier status t\n{shown}");
-    assert!(shown.contains("not reachable"), "{shown}");
+    let status_text = harness.run(&["tier", "status", "t"]);
+    eprintln!("$ headwater tier status t\n{status_text}");
+    assert!(status_text.contains("not reachable"), "{status_text}");
     let outage = if is_exhaustive() {
-        AWAY_EXHAUSTIVE
+        OUTAGE_EXHAUSTIVE
     } else {
-        AWAY
+        OUTAGE
     };
-    tokio::time::sleep(outage.saturating_sub(gone.elapsed())).await;
-    let away = (stored(&stage).await - stored_before) / gone.elapsed().as_secs_f64();
-    eprintln!("records a second: {before:.0} with the store, {away:.0} without");
+    tokio::time::sleep(outage.saturating_sub(outage_start.elapsed())).await;
+    let during = (stored(&harness).await - stored_before) / outage_start.elapsed().as_secs_f64();
+    eprintln!("records a second: {before:.0} with the store, {during:.0} without");
     assert!(
-        before * RATE_SHARE_MIN < away,
-        "{before:.0} with the store, {away:.0} without"
+        before * RATE_SHARE_MIN < during,
+        "{before:.0} with the store, {during:.0} without"
     );
-    let behind = stage.status("t").await;
-    let backlog: i32 = behind
+    let lagging = harness.status("t").await;
+    let backlog: i32 = lagging
         .iter()
         .map(|partition| partition.backlog_segments)
         .sum();
-    assert!(0 < backlog, "{behind:#?}");
+    assert!(0 < backlog, "{lagging:#?}");
     let end = |partition: &headwater_client::types::PartitionTierStatus| {
         partition.tier_end_offset.unwrap_or_default()
     };
-    for partition in &behind {
+    for partition in &lagging {
         assert!(
             partition.local_start_offset <= end(partition),
             "{partition:#?}"
@@ -91,31 +94,31 @@ async fn a_store_that_is_away_stops_no_producer_and_gets_everything_later() {
     server.restart();
     let back = Instant::now();
     let history = load.finish().await;
-    stage.settled("t").await;
+    harness.await_settled("t").await;
     eprintln!(
         "{backlog} segments behind; all in the tier {:.1?} after it came back",
         back.elapsed()
     );
-    stage.finding("TIER_UNAVAILABLE", false).await;
-    let (followed, silence) = tail.take(history.acked_count()).await;
-    eprintln!("the tailing consumer's longest gap was {silence:.1?}");
-    assert!(silence < SILENCE_MAX, "silence of {silence:?}");
+    harness.await_finding("TIER_UNAVAILABLE", false).await;
+    let (followed, gap) = tail.take(history.acked_count()).await;
+    eprintln!("the tailing consumer's longest gap was {gap:.1?}");
+    assert!(gap < GAP_MAX, "silence of {gap:?}");
     assert_eq!(history.unknown_count(), 0);
     for read in [followed, read_all(&client, "t").await] {
-        let faults = history.faults(&read);
+        let violations = history.violations(&read);
         assert!(
-            faults.is_empty(),
+            violations.is_empty(),
             "{} faults: {:#?}",
-            faults.len(),
-            &faults[..faults.len().min(10)]
+            violations.len(),
+            &violations[..violations.len().min(10)]
         );
     }
-    stage.verify();
+    harness.verify();
 }
 
 /// The number of stored records.
-async fn stored(stage: &Stage) -> f64 {
-    let status = stage.status("t").await;
+async fn stored(harness: &TieredBroker) -> f64 {
+    let status = harness.status("t").await;
     let stored: i64 = status
         .iter()
         .map(|partition| partition.high_watermark)
@@ -149,14 +152,15 @@ impl Tail {
     async fn take(mut self, count: usize) -> (Vec<ConsumerRecord>, Duration) {
         let mut all = Vec::new();
         let mut silence = Duration::ZERO;
-        let mut heard: Option<Instant> = None;
+        let mut last_received: Option<Instant> = None;
         while all.len() < count {
-            let next = tokio::time::timeout(SILENCE_MAX, self.read.recv()).await;
+            let next = tokio::time::timeout(GAP_MAX, self.read.recv()).await;
             let (at, records) = next
                 .unwrap_or_else(|_| panic!("{} of {count} records came", all.len()))
                 .expect("it reads until it is told to end");
-            silence = silence.max(heard.map_or(Duration::ZERO, |heard| at - heard));
-            heard = Some(at);
+            silence = silence
+                .max(last_received.map_or(Duration::ZERO, |last_received| at - last_received));
+            last_received = Some(at);
             all.extend(records);
         }
         self.reading.abort();

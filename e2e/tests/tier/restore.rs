@@ -3,31 +3,31 @@
 
 use headwater_e2e::{Versitygw, headwater};
 
-use crate::flights::many;
-use crate::stage::{Credentials, Stage, together};
+use crate::flights::year_of_flights;
+use crate::harness::{Credentials, TieredBroker, lock_shared};
 
 const MIB: u64 = 1 << 20;
 /// An endpoint without a listener: a restore contacts no broker.
-const NOWHERE: &str = "127.0.0.1:1";
+const UNREACHABLE: &str = "127.0.0.1:1";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs versitygw and HEADWATER_FLIGHTS"]
-async fn the_flights_of_a_lost_broker_come_back_from_its_bucket() {
+async fn lost_brokers_flights_are_restored_from_its_bucket() {
     let server = Versitygw::start();
-    let _turn = together().await;
+    let _guard = lock_shared().await;
     let credentials = Credentials::new(server.root());
     let url = server.url("lost");
-    let text = many();
+    let text = year_of_flights();
     let source: Vec<&str> = text.lines().collect();
     let scratch = tempfile::tempdir().unwrap();
     let file = scratch.path().join("flights.ndjson");
     std::fs::write(&file, &text).unwrap();
 
-    let mut lost = Stage::in_bucket(&url, &credentials, MIB);
+    let mut lost = TieredBroker::in_bucket(&url, &credentials, MIB);
     let create = ["topic", "create", "flights", "--partitions", "1"];
     lost.run(&[&create[..], &["--retention", "2h"]].concat());
     lost.run(&["produce", "flights", "--file", file.to_str().unwrap()]);
-    let status = lost.settled("flights").await;
+    let status = lost.await_settled("flights").await;
     let tiered = status[0].tier_end_offset.unwrap() as usize;
     assert!(0 < tiered && tiered < source.len());
     let described = lost.run(&["topic", "describe", "flights", "-o", "json"]);
@@ -35,28 +35,31 @@ async fn the_flights_of_a_lost_broker_come_back_from_its_bucket() {
     std::fs::remove_dir_all(lost.broker.data_dir()).unwrap();
 
     let data_dir = scratch.path().join("restored");
-    let folder = credentials.path().to_str().unwrap();
+    let directory = credentials.path().to_str().unwrap();
     let arguments = [
         "restore",
         "--from",
         &url,
         "--credentials-dir",
-        folder,
+        directory,
         "--data-dir",
         data_dir.to_str().unwrap(),
     ];
-    let dry = headwater(NOWHERE, &[&arguments[..], &["--dry-run"]].concat());
-    let said = String::from_utf8_lossy(&dry.stdout).into_owned();
-    assert!(dry.status.success() && said.contains("flights"), "{dry:?}");
+    let dry = headwater(UNREACHABLE, &[&arguments[..], &["--dry-run"]].concat());
+    let output = String::from_utf8_lossy(&dry.stdout).into_owned();
+    assert!(
+        dry.status.success() && output.contains("flights"),
+        "{dry:?}"
+    );
     assert!(!data_dir.exists(), "a dry run writes nothing");
-    let output = headwater(NOWHERE, &arguments);
+    let output = headwater(UNREACHABLE, &arguments);
     assert!(output.status.success(), "{output:?}");
     eprintln!(
         "$ headwater restore\n{}",
         String::from_utf8_lossy(&output.stdout)
     );
 
-    let restored = Stage::restored(&data_dir, &url, &credentials, MIB);
+    let restored = TieredBroker::restored(&data_dir, &url, &credentials, MIB);
     let found = restored.run(&["consume", "flights", "-o", "ndjson"]);
     let found: Vec<&str> = found.lines().collect();
     assert!(found == source[..tiered], "{} of {tiered}", found.len());
@@ -67,7 +70,7 @@ async fn the_flights_of_a_lost_broker_come_back_from_its_bucket() {
 
     // The new broker continues where the old one ended, in the same bucket.
     restored.run(&["produce", "flights", "--file", file.to_str().unwrap()]);
-    restored.settled("flights").await;
+    restored.await_settled("flights").await;
     let found = restored.run(&["consume", "flights", "-o", "ndjson"]);
     assert!(
         found

@@ -64,7 +64,7 @@ impl Wait {
         let deadline = Deadline::start(self.timeout, awaited);
         async move {
             loop {
-                if let Some(result) = deadline.conclude(poll().await) {
+                if let Some(result) = deadline.evaluate(poll().await) {
                     return result;
                 }
                 tokio::time::sleep(self.interval).await;
@@ -81,7 +81,7 @@ impl Wait {
     ) -> Result<O::Value, TimedOut> {
         let deadline = Deadline::start(self.timeout, awaited);
         loop {
-            if let Some(result) = deadline.conclude(poll()) {
+            if let Some(result) = deadline.evaluate(poll()) {
                 return result;
             }
             std::thread::sleep(self.interval);
@@ -162,7 +162,7 @@ impl Deadline<'_> {
     }
 
     /// `None` if there is time for another poll.
-    fn conclude<O: Outcome>(&self, outcome: O) -> Option<Result<O::Value, TimedOut>> {
+    fn evaluate<O: Outcome>(&self, outcome: O) -> Option<Result<O::Value, TimedOut>> {
         match outcome.into_result() {
             Ok(value) => Some(Ok(value)),
             Err(_) if self.start.elapsed() < self.timeout => None,

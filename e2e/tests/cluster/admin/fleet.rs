@@ -61,8 +61,8 @@ impl Fleet {
         let mut settings = options.settings.iter();
         let internal = settings.find_map(|it| it.strip_prefix("listen.internal="));
         options.join = internal.map(str::to_owned);
-        let is_own = |it: &String| it.starts_with("node_name=") || it.starts_with("listen.");
-        options.settings.retain(|it| !is_own(it));
+        let is_per_broker = |it: &String| it.starts_with("node_name=") || it.starts_with("listen.");
+        options.settings.retain(|it| !is_per_broker(it));
         let port = free_port();
         options.settings.push(format!("node_name=broker-{port}"));
         options
@@ -83,8 +83,8 @@ impl Fleet {
     /// A client that knows every broker.
     pub(crate) async fn client(&self) -> Client {
         let endpoints: Vec<String> = self.brokers.values().map(Broker::endpoint).collect();
-        let pause = Duration::from_millis(20);
-        let config = ClientConfig::new(endpoints.join(",")).backoff(pause, pause * 5);
+        let backoff = Duration::from_millis(20);
+        let config = ClientConfig::new(endpoints.join(",")).backoff(backoff, backoff * 5);
         Client::connect(config).await.unwrap()
     }
 

@@ -87,8 +87,8 @@ impl Operation {
                 fleet.settled(|_| true).await;
             }
             Operation::Restart(id) | Operation::Upgrade(id) => {
-                let ended = fleet.broker(id).stop();
-                assert!(ended.success(), "{ended}");
+                let status = fleet.broker(id).stop();
+                assert!(status.success(), "{status}");
                 match self {
                     Operation::Upgrade(_) => fleet.broker(id).upgrade(),
                     _ => fleet.broker(id).restart(),
@@ -100,7 +100,7 @@ impl Operation {
             } => {
                 fleet.broker(broker).kill();
                 if until_fenced {
-                    fenced(&fleet.client().await.admin(), broker).await;
+                    wait_until_fenced(&fleet.client().await.admin(), broker).await;
                 }
                 fleet.broker(broker).restart();
             }
@@ -109,9 +109,9 @@ impl Operation {
     }
 
     fn is_done(&self, metadata: &Metadata) -> bool {
-        let has_duty = |id: i32, duty| {
+        let has_admin_state = |id: i32, admin_state| {
             let mut brokers = metadata.brokers.iter();
-            brokers.any(|broker| broker.broker_id == id && broker.duty() == duty)
+            brokers.any(|broker| broker.broker_id == id && broker.duty() == admin_state)
         };
         match *self {
             Operation::Move {
@@ -124,14 +124,14 @@ impl Operation {
                 let mut partitions = topic(metadata, name).partitions.iter();
                 partitions.all(|partition| partition.replicas.len() == factor)
             }
-            Operation::Drain(id) => has_duty(id, BrokerDuty::Drained),
-            Operation::Undrain(id) => has_duty(id, BrokerDuty::Full),
+            Operation::Drain(id) => has_admin_state(id, BrokerDuty::Drained),
+            Operation::Undrain(id) => has_admin_state(id, BrokerDuty::Full),
             _ => true,
         }
     }
 }
 
-async fn fenced(admin: &Admin, id: i32) {
+async fn wait_until_fenced(admin: &Admin, id: i32) {
     WAIT.until("the broker is fenced", async || {
         let brokers = admin.brokers().await.map_err(|error| error.to_string())?;
         let broker = brokers.iter().find(|broker| broker.broker_id == id);

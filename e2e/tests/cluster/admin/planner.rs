@@ -16,8 +16,8 @@ const BROKERS_MAX: usize = 5;
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Goal {
     /// A follower of an idle partition loses its replica, and then returns as the leader.
-    Away(&'static str),
-    Back {
+    RemoveFollower(&'static str),
+    ReturnAsLeader {
         topic: &'static str,
         before: [Option<i32>; REPLICAS_MAX],
         awaits_deletion: bool,
@@ -36,8 +36,8 @@ pub(super) enum Goal {
 /// The goals are shuffled and all drawn before reshuffling, so that even a short run has every kind
 /// of operation.
 pub(super) const DECK: [Goal; 12] = [
-    Goal::Away(IDLE[0]),
-    Goal::Away(IDLE[1]),
+    Goal::RemoveFollower(IDLE[0]),
+    Goal::RemoveFollower(IDLE[1]),
     Goal::Move,
     Goal::Move,
     Goal::RaiseFactor,
@@ -77,14 +77,17 @@ impl Planner {
     /// `None` once the goal is reached.
     pub(super) fn next(&mut self, metadata: &Metadata) -> Option<Operation> {
         let goal = self.goal.take()?;
-        let with_duty = |duty| -> Vec<i32> {
+        let with_admin_state = |admin_state| -> Vec<i32> {
             let brokers = metadata
                 .brokers
                 .iter()
-                .filter(|broker| broker.duty() == duty);
+                .filter(|broker| broker.duty() == admin_state);
             brokers.map(|broker| broker.broker_id).collect()
         };
-        let (mut eligible, drained) = (with_duty(BrokerDuty::Full), with_duty(BrokerDuty::Drained));
+        let (mut eligible, drained) = (
+            with_admin_state(BrokerDuty::Full),
+            with_admin_state(BrokerDuty::Drained),
+        );
         eligible.shuffle(&mut self.rng);
         let any = metadata.brokers.choose(&mut self.rng).unwrap().broker_id;
         let (name, partitions, _) = *TOPICS.choose(&mut self.rng).unwrap();
@@ -95,25 +98,25 @@ impl Planner {
                 .map_or(Operation::Join, |id| Operation::Undrain(*id))
         };
         Some(match goal {
-            Goal::Away(_) if !drained.is_empty() => self.before(goal, add_broker()),
-            Goal::Away(name) => self.away(metadata, name, &eligible),
-            Goal::Back {
+            Goal::RemoveFollower(_) if !drained.is_empty() => self.prerequisite(goal, add_broker()),
+            Goal::RemoveFollower(name) => self.remove_follower(metadata, name, &eligible),
+            Goal::ReturnAsLeader {
                 topic,
                 before,
                 awaits_deletion: true,
             } => {
-                let back = Goal::Back {
+                let back = Goal::ReturnAsLeader {
                     topic,
                     before,
                     awaits_deletion: false,
                 };
-                self.before(back, Operation::AwaitDeletion)
+                self.prerequisite(back, Operation::AwaitDeletion)
             }
-            Goal::Back { topic, before, .. } => {
-                back(metadata, topic, before.into_iter().flatten().collect())
+            Goal::ReturnAsLeader { topic, before, .. } => {
+                return_as_leader(metadata, topic, before.into_iter().flatten().collect())
             }
             Goal::Move | Goal::RaiseFactor | Goal::LowerFactor if eligible.len() < REPLICAS_MAX => {
-                self.before(goal, add_broker())
+                self.prerequisite(goal, add_broker())
             }
             Goal::Move => Operation::Move {
                 topic: name,
@@ -122,14 +125,14 @@ impl Planner {
                 kill: self.rng.random_ratio(1, 3).then_some(any),
             },
             Goal::RaiseFactor if factor == REPLICAS_MAX => {
-                self.before(goal, Operation::SetReplicationFactor(name, 1))
+                self.prerequisite(goal, Operation::SetReplicationFactor(name, 1))
             }
             Goal::RaiseFactor => Operation::SetReplicationFactor(
                 name,
                 self.rng.random_range(factor + 1..=REPLICAS_MAX),
             ),
             Goal::LowerFactor if factor == 1 => {
-                self.before(goal, Operation::SetReplicationFactor(name, REPLICAS_MAX))
+                self.prerequisite(goal, Operation::SetReplicationFactor(name, REPLICAS_MAX))
             }
             Goal::LowerFactor => {
                 Operation::SetReplicationFactor(name, self.rng.random_range(1..factor))
@@ -142,10 +145,12 @@ impl Planner {
                 .first()
                 .map_or(Operation::Drain(any), |id| Operation::Undrain(*id)),
             Goal::Join if metadata.brokers.len() == BROKERS_MAX => {
-                self.before(goal, Operation::Decommission(any))
+                self.prerequisite(goal, Operation::Decommission(any))
             }
             Goal::Join => Operation::Join,
-            Goal::Decommission if eligible.len() <= REPLICAS_MAX => self.before(goal, add_broker()),
+            Goal::Decommission if eligible.len() <= REPLICAS_MAX => {
+                self.prerequisite(goal, add_broker())
+            }
             Goal::Decommission => Operation::Decommission(any),
             Goal::Restart => Operation::Restart(any),
             Goal::Kill => Operation::Kill {
@@ -155,19 +160,27 @@ impl Planner {
         })
     }
 
-    fn before(&mut self, goal: Goal, operation: Operation) -> Operation {
+    fn prerequisite(&mut self, goal: Goal, operation: Operation) -> Operation {
         self.goal = Some(goal);
         operation
     }
 
     /// Removes a follower by a move that keeps the leader, or by a lower replication factor.
-    fn away(&mut self, metadata: &Metadata, name: &'static str, eligible: &[i32]) -> Operation {
+    fn remove_follower(
+        &mut self,
+        metadata: &Metadata,
+        name: &'static str,
+        eligible: &[i32],
+    ) -> Operation {
         let partition = &topic(metadata, name).partitions[0];
         let mut replicas = partition.replicas.clone();
         if replicas.len() == 1 {
-            return self.before(Goal::Away(name), Operation::SetReplicationFactor(name, 2));
+            return self.prerequisite(
+                Goal::RemoveFollower(name),
+                Operation::SetReplicationFactor(name, 2),
+            );
         }
-        self.goal = Some(Goal::Back {
+        self.goal = Some(Goal::ReturnAsLeader {
             topic: name,
             before: std::array::from_fn(|index| replicas.get(index).copied()),
             awaits_deletion: self.rng.random_ratio(7, 8),
@@ -188,9 +201,9 @@ impl Planner {
 }
 
 /// Moves the partition so that the removed broker replaces the leader.
-fn back(metadata: &Metadata, name: &'static str, before: Vec<i32>) -> Operation {
+fn return_as_leader(metadata: &Metadata, name: &'static str, before: Vec<i32>) -> Operation {
     let partition = &topic(metadata, name).partitions[0];
-    let left = before
+    let removed = before
         .into_iter()
         .filter(|id| !partition.replicas.contains(id));
     let followers = partition
@@ -200,7 +213,7 @@ fn back(metadata: &Metadata, name: &'static str, before: Vec<i32>) -> Operation 
     Operation::Move {
         topic: name,
         partition: 0,
-        to: left.chain(followers.copied()).collect(),
+        to: removed.chain(followers.copied()).collect(),
         kill: None,
     }
 }

@@ -19,7 +19,7 @@ pub(crate) const IDLE: [&str; 2] = ["default/idle-pair", "default/idle-triple"];
 pub(crate) const TOPICS: [(&str, u32, i32); 3] = [(BUSY, 2, 3), (IDLE[0], 1, 2), (IDLE[1], 1, 3)];
 /// Enough that a new replica needs several fetches.
 pub(crate) const INITIAL_RECORDS: usize = 1_000;
-const FILLING_BYTES: usize = 1_000;
+const PADDING_BYTES: usize = 1_000;
 /// Delay between records of the load, so that the log stays small enough to read after each step.
 const LOAD_PAUSE: Duration = Duration::from_millis(20);
 
@@ -98,14 +98,14 @@ impl Records {
         for (topic, history) in &self.histories {
             let read = tokio::time::timeout(TIMEOUT, read_all(client, topic)).await;
             let read = read.unwrap_or_else(|_| panic!("{topic} is not read within {TIMEOUT:?}"));
-            let faults = history.faults(&read);
+            let violations = history.violations(&read);
             assert!(
-                faults.is_empty(),
+                violations.is_empty(),
                 "{topic}: {} records acknowledged, {} read, {} faults: {:#?}",
                 history.acked_count(),
                 read.len(),
-                faults.len(),
-                &faults[..faults.len().min(5)]
+                violations.len(),
+                &violations[..violations.len().min(5)]
             );
         }
         self.histories.values().map(History::acked_count).sum()
@@ -130,7 +130,7 @@ async fn produce(
         let value = Bytes::from(format!("{producer_number}-{}", deliveries.len()));
         let record = ProducerRecord::new(topic, value.clone())
             .partition((deliveries.len() % partitions(topic)) as u32)
-            .header("filling", vec![b'x'; FILLING_BYTES]);
+            .header("filling", vec![b'x'; PADDING_BYTES]);
         deliveries.push((value, producer.send(record).await.unwrap()));
         if !pause.is_zero() {
             tokio::time::sleep(pause).await;

@@ -86,7 +86,7 @@ pub(super) async fn upgrade(released: PathBuf) {
 
     let history = clients.stop().await;
     let read = read_all(&fleet.broker(1).client().await, TOPIC).await;
-    assert_eq!(history.faults(&read), [""; 0]);
+    assert_eq!(history.violations(&read), [""; 0]);
     assert_eq!(history.acked_count(), read.len());
     for (id, broker) in &fleet.brokers {
         for line in broker.log().lines() {

@@ -11,18 +11,18 @@ use k8s_openapi::api::core::v1::{Node, Service};
 use kube::api::ListParams;
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::several::{PARTITIONS, Several};
+use crate::multi_broker::{MultiBroker, PARTITIONS};
 
 /// Duration of the API server outage before the leader is killed, and again after it.
 const HALF_OUTAGE: Duration = Duration::from_secs(60);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image`, local nodes, root, HEADWATER_E2E_API_STOP and HEADWATER_E2E_API_START"]
-async fn a_leader_that_dies_while_the_api_server_is_away_stops_no_records() {
+async fn failover_works_during_an_api_server_outage() {
     require_root();
     let mut outage = ApiOutage::from_env();
     let kube = Kubernetes::start().await;
-    let three = Several::start(&kube, "outage", "replicas: 3, service: {type: NodePort}").await;
+    let three = MultiBroker::start(&kube, "outage", "replicas: 3, service: {type: NodePort}").await;
     // A port-forward goes through the API server. A node port does not.
     let client = connect(&kube, &node_port(&kube, "outage").await).await;
     let leader = process_of(&three.leader(&client).await);
@@ -83,12 +83,12 @@ fn process_of(pod: &str) -> Pid {
         let is_broker = std::fs::read_link(path.join("exe"))
             .ok()?
             .ends_with("headwater-broker");
-        let is_it = is_broker
+        let is_pods_broker = is_broker
             && std::fs::read_to_string(path.join("root/etc/hostname"))
                 .ok()?
                 .trim()
                 == pod;
-        Pid::from_raw(process.file_name().to_str()?.parse().ok()?).filter(|_| is_it)
+        Pid::from_raw(process.file_name().to_str()?.parse().ok()?).filter(|_| is_pods_broker)
     });
     broker.expect("the pod runs on this machine")
 }
@@ -100,14 +100,15 @@ async fn pods_find_new_services(kube: &Kubernetes) {
                    {selector: {app.kubernetes.io/instance: outage}, ports: [{port: 7650}]}}";
     kube.apply(NAMESPACE, service).await.unwrap();
     let endpoint = format!("--endpoint=after-outage.{NAMESPACE}.svc:7650");
-    let ask = ["headwater", "topic", "list", "--timeout=5s", &endpoint];
+    let list_topics = ["headwater", "topic", "list", "--timeout=5s", &endpoint];
     let command = [
         &["exec", "--namespace", NAMESPACE, "outage-0", "--"],
-        &ask[..],
+        &list_topics[..],
     ]
     .concat();
-    let asked = async || kubectl(&command).succeeded().then_some(());
-    kube.eventually("a pod reaches a new Service", asked).await;
+    let is_reachable = async || kubectl(&command).succeeded().then_some(());
+    kube.eventually("a pod reaches a new Service", is_reachable)
+        .await;
     kube.delete::<Service>(NAMESPACE, "after-outage").await;
 }
 
@@ -116,7 +117,10 @@ async fn node_port(kube: &Kubernetes, cluster: &str) -> String {
     let service: Service = kube.get(NAMESPACE, cluster).await;
     let ports = service.spec.unwrap().ports.unwrap();
     let port = ports.iter().find(|port| port.port == 7650).unwrap();
-    let nodes = kube.everywhere::<Node>().list(&ListParams::default()).await;
+    let nodes = kube
+        .cluster_api::<Node>()
+        .list(&ListParams::default())
+        .await;
     let status = nodes.unwrap().items.swap_remove(0).status.unwrap();
     let addresses = status.addresses.unwrap();
     let address = addresses

@@ -5,7 +5,7 @@ use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, expect_intact, produce};
 use k8s_openapi::api::core::v1::Secret;
 use serde_json::json;
 
-use crate::several::{PARTITIONS, Several};
+use crate::multi_broker::{MultiBroker, PARTITIONS};
 use crate::tier::QUICK;
 
 #[tokio::test(flavor = "multi_thread")]
@@ -20,7 +20,7 @@ async fn a_tiered_topic_follows_its_cluster_from_one_broker_to_five_and_back() {
         "{QUICK}, tier: {}",
         storage.tier("e2e/growth", "growth-key")
     );
-    let growth = Several::start(&kube, "growth", &spec).await;
+    let growth = MultiBroker::start(&kube, "growth", &spec).await;
     growth
         .change_topic(json!({"localRetention": {"size": "0"}}))
         .await;

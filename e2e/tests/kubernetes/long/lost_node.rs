@@ -5,29 +5,29 @@ use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, kubectl};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use serde_json::json;
 
-use crate::several::Several;
+use crate::multi_broker::MultiBroker;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and volumes without node affinity"]
 async fn a_broker_whose_volume_was_bound_to_the_host_name_is_replaced() {
-    is_replaced("stranded", "kubernetes.io/hostname").await;
+    assert_broker_is_replaced("stranded", "kubernetes.io/hostname").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and volumes without node affinity"]
 async fn a_broker_whose_volume_was_bound_by_a_csi_drivers_key_is_replaced() {
-    is_replaced("stranded-csi", "topology.topolvm.io/node").await;
+    assert_broker_is_replaced("stranded-csi", "topology.topolvm.io/node").await;
 }
 
-async fn is_replaced(name: &'static str, key: &str) {
-    let kube = Kubernetes::share().await;
-    let three = Several::start(&kube, name, "replicas: 3").await;
+async fn assert_broker_is_replaced(name: &'static str, key: &str) {
+    let kube = Kubernetes::start_shared().await;
+    let three = MultiBroker::start(&kube, name, "replicas: 3").await;
     let forward = kube.forward(name).await;
     let client = forward.client().await;
     let load = three.load(&client);
-    let (lost, event) = strand(&three, key, "gone").await;
+    let (lost, event) = simulate_lost_node(&three, key, "gone").await;
     assert_eq!(event, "Warning NodeLost");
-    three.replaced(&lost).await;
+    three.await_replacement(&lost).await;
     three.finish(&client, load).await;
     three.discard().await;
 }
@@ -35,9 +35,10 @@ async fn is_replaced(name: &'static str, key: &str) {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and volumes without node affinity"]
 async fn a_volume_in_a_zone_without_nodes_is_kept() {
-    let kube = Kubernetes::share().await;
-    let three = Several::start(&kube, "zonal", "replicas: 3").await;
-    let (stranded, event) = strand(&three, "topology.kubernetes.io/zone", "empty").await;
+    let kube = Kubernetes::start_shared().await;
+    let three = MultiBroker::start(&kube, "zonal", "replicas: 3").await;
+    let (stranded, event) =
+        simulate_lost_node(&three, "topology.kubernetes.io/zone", "empty").await;
     assert_eq!(event, "Warning VolumeKept");
     // Any reconciliation after the broker is fenced would have abandoned the volume.
     let is_fenced = |cluster: &Cluster| {
@@ -46,8 +47,8 @@ async fn a_volume_in_a_zone_without_nodes_is_kept() {
     };
     kube.await_condition(NAMESPACE, "zonal", "has a fenced broker", is_fenced)
         .await;
-    three.ask(json!({"replaceAfterSeconds": 1})).await;
-    kube.not_ready_saying::<Cluster>(NAMESPACE, "zonal", Reason::Unschedulable, "is kept")
+    three.patch(json!({"replaceAfterSeconds": 1})).await;
+    kube.not_ready_with_message::<Cluster>(NAMESPACE, "zonal", Reason::Unschedulable, "is kept")
         .await;
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-zonal-1").await;
     assert_eq!(claim.metadata.uid, stranded.claim_uid);
@@ -58,8 +59,12 @@ async fn a_volume_in_a_zone_without_nodes_is_kept() {
 /// Simulates a lost node, because the test must keep its only one. Binds a volume to a label that
 /// no node has, and records that the pod ran on the node `gone`. Returns the broker, and the type
 /// and reason of the operator's event.
-async fn strand(three: &Several<'_>, key: &str, value: &str) -> (BrokerStatus, String) {
-    let Several { kube, name } = three;
+async fn simulate_lost_node(
+    three: &MultiBroker<'_>,
+    key: &str,
+    value: &str,
+) -> (BrokerStatus, String) {
+    let MultiBroker { kube, name } = three;
     let lost = three.brokers().await.swap_remove(1);
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, lost.claim.as_ref().unwrap()).await;
     let volume = claim.spec.unwrap().volume_name.unwrap();
@@ -74,16 +79,16 @@ async fn strand(three: &Several<'_>, key: &str, value: &str) -> (BrokerStatus, S
     ])
     .text();
     kube.delete::<Pod>(NAMESPACE, &lost.pod).await;
-    three.ask(json!({"replaceAfterSeconds": 0})).await;
+    three.patch(json!({"replaceAfterSeconds": 0})).await;
     kube.not_ready::<Cluster>(NAMESPACE, name, Reason::Unschedulable)
         .await;
 
-    let ran_there = json!([
+    let node_patch = json!([
         {"op": "test", "path": "/status/brokers/1/claimUid", "value": lost.claim_uid},
         {"op": "replace", "path": "/status/brokers/1/node", "value": "gone"},
     ]);
     let patch = format!(
-        "patch hwc/{name} -n {NAMESPACE} --subresource=status --type=json --patch={ran_there}"
+        "patch hwc/{name} -n {NAMESPACE} --subresource=status --type=json --patch={node_patch}"
     );
     let of_cluster = format!("--field-selector=involvedObject.name={name}");
     let output = r#"-o=jsonpath={range .items[*]}{.type} {.reason}{"\n"}{end}"#;

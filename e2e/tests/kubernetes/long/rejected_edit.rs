@@ -5,7 +5,7 @@ use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE, uid};
 use k8s_openapi::api::core::v1::{ConfigMap, PersistentVolumeClaim, Pod};
 use serde_json::json;
 
-use crate::several::Several;
+use crate::multi_broker::MultiBroker;
 
 const NAME: &str = "rejected";
 
@@ -13,7 +13,7 @@ const NAME: &str = "rejected";
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn a_lost_volume_is_replaced_while_an_edit_is_rejected() {
     let kube = Kubernetes::start().await;
-    let three = Several::start(&kube, NAME, "replicas: 3").await;
+    let three = MultiBroker::start(&kube, NAME, "replicas: 3").await;
     let forward = kube.forward(NAME).await;
     let client = forward.client().await;
     let load = three.load(&client);
@@ -35,7 +35,7 @@ async fn a_lost_volume_is_replaced_while_an_edit_is_rejected() {
         // These changes would be valid on their own.
         edit["replicas"] = json!(4);
         edit["config"] = json!({"limits.connections_max": 500});
-        three.ask(edit).await;
+        three.patch(edit).await;
         kube.not_ready::<Cluster>(NAMESPACE, NAME, reason).await;
         if reason == Reason::InvalidConfiguration {
             kube.kill_operator().await;

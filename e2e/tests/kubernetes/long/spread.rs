@@ -24,7 +24,7 @@ impl Drop for Pool {
 
 /// Schedules three brokers on nodes given by zone and memory. Returns the number of nodes used and
 /// the reasons of the findings.
-async fn place(
+async fn schedule(
     kube: &Kubernetes,
     name: &'static str,
     nodes: &[(Option<&str>, &str)],
@@ -43,7 +43,7 @@ async fn place(
             "status": {"capacity": capacity, "allocatable": capacity},
         });
         let node: Node = serde_json::from_value(node).unwrap();
-        let nodes = kube.everywhere::<Node>();
+        let nodes = kube.cluster_api::<Node>();
         nodes.create(&PostParams::default(), &node).await.unwrap();
     }
     let pod = json!({"nodeSelector": {POOL: name}, "tolerations": [{"operator": "Exists"}]});
@@ -67,7 +67,7 @@ async fn place(
 async fn brokers_spread_over_nodes_and_a_shared_node_or_zone_is_reported() {
     let kube = Kubernetes::start().await;
     let check = async |name, nodes: &[_], used: usize, findings: &[&str]| {
-        let placed = place(&kube, name, nodes).await;
+        let placed = schedule(&kube, name, nodes).await;
         assert!(
             placed.0 == used && placed.1 == findings,
             "{name}: {placed:?}"

@@ -5,7 +5,7 @@ use headwater_e2e::kubernetes::{Kubernetes, NAMESPACE};
 use headwater_e2e::required_path;
 use serde_json::json;
 
-use crate::several::Several;
+use crate::multi_broker::MultiBroker;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -18,14 +18,14 @@ async fn a_cluster_of_the_earlier_chart_is_upgraded_and_grows_with_its_data() {
     );
     let kube = Kubernetes::start().await;
     kube.install_from(&checkout);
-    let earlier = Several::start(&kube, "earlier", "replicas: 1").await;
+    let earlier = MultiBroker::start(&kube, "earlier", "replicas: 1").await;
     let forward = kube.forward("earlier").await;
     let client = forward.client().await;
     let load = earlier.load(&client);
     let pods = earlier.pod_uids().await;
 
     kube.install();
-    earlier.ask(json!({"replicas": 3})).await;
+    earlier.patch(json!({"replicas": 3})).await;
     kube.not_ready::<Cluster>(NAMESPACE, "earlier", Reason::VersionTooOld)
         .await;
     earlier.change(json!({"replicas": 1})).await;
@@ -49,7 +49,7 @@ async fn three_brokers_keep_their_image_until_a_version_rolls_them() {
     // The image's two tags represent two releases.
     kube.upgrade(&["--set", &format!("image.tag={VERSION}")])
         .text();
-    let three = Several::start(&kube, "rolled", "replicas: 3").await;
+    let three = MultiBroker::start(&kube, "rolled", "replicas: 3").await;
     let forward = kube.forward("rolled").await;
     let client = forward.client().await;
     let load = three.load(&client);
@@ -67,7 +67,7 @@ async fn three_brokers_keep_their_image_until_a_version_rolls_them() {
     three.change(json!({"replaceAfterSeconds": 600})).await;
     assert_eq!(untouched().await, 3);
     three
-        .ask(json!({"version": "no-such-version", "image": {"pullPolicy": "Never"}}))
+        .patch(json!({"version": "no-such-version", "image": {"pullPolicy": "Never"}}))
         .await;
     kube.not_ready::<Cluster>(NAMESPACE, "rolled", Reason::ImagePullFailed)
         .await;

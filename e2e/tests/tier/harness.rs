@@ -11,22 +11,22 @@ use tokio::sync::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 const WAIT: Wait = Wait::seconds(120);
 
 /// The minimum segment size.
-pub(crate) const SMALLEST: u64 = 64 << 10;
+pub(crate) const SEGMENT_BYTES_MIN: u64 = 64 << 10;
 
 /// Upper bound of `message_bytes_max`, which must not exceed the segment size.
 const MESSAGE_BYTES: u64 = 1 << 20;
 
 /// Measurements run exclusively; all other tests run concurrently.
-static STAGE: RwLock<()> = RwLock::const_new(());
+static TEST_LOCK: RwLock<()> = RwLock::const_new(());
 
 /// Waits until no measurement is running.
-pub(crate) async fn together() -> RwLockReadGuard<'static, ()> {
-    STAGE.read().await
+pub(crate) async fn lock_shared() -> RwLockReadGuard<'static, ()> {
+    TEST_LOCK.read().await
 }
 
 /// Waits until no other test is running.
-pub(crate) async fn alone() -> RwLockWriteGuard<'static, ()> {
-    STAGE.write().await
+pub(crate) async fn lock_exclusive() -> RwLockWriteGuard<'static, ()> {
+    TEST_LOCK.write().await
 }
 
 /// A directory of credential files, like a mounted Secret.
@@ -41,7 +41,7 @@ impl Credentials {
     }
 
     /// Writes the given files.
-    pub(crate) fn of(files: &[(&str, &str)]) -> Credentials {
+    pub(crate) fn from_files(files: &[(&str, &str)]) -> Credentials {
         let credentials = Credentials(tempfile::tempdir().unwrap());
         for (name, value) in files {
             std::fs::write(credentials.path().join(name), value).unwrap();
@@ -62,30 +62,34 @@ impl Credentials {
 
 /// The broker settings for a bucket.
 pub(crate) fn bucket_settings(url: &str, credentials: &Credentials) -> [String; 2] {
-    let folder = credentials.path().display();
+    let directory = credentials.path().display();
     [
         format!("tier.url={url}"),
-        format!("tier.credentials_dir={folder}"),
+        format!("tier.credentials_dir={directory}"),
     ]
 }
 
 /// A broker with a tier. By default it deletes local copies as early as possible.
-pub(crate) struct Stage {
+pub(crate) struct TieredBroker {
     pub(crate) broker: Broker,
     segment_bytes: u64,
 }
 
-impl Stage {
+impl TieredBroker {
     /// Starts a broker whose tier is the bucket at `url`.
-    pub(crate) fn in_bucket(url: &str, credentials: &Credentials, segment_bytes: u64) -> Stage {
-        Stage::start(segment_bytes, None, &bucket_settings(url, credentials), &[])
+    pub(crate) fn in_bucket(
+        url: &str,
+        credentials: &Credentials,
+        segment_bytes: u64,
+    ) -> TieredBroker {
+        TieredBroker::start(segment_bytes, None, &bucket_settings(url, credentials), &[])
     }
 
     /// Starts a broker that must find its credentials in these environment variables. It logs at
     /// trace level.
-    pub(crate) fn in_environment(url: &str, variables: &[(&str, &str)]) -> Stage {
+    pub(crate) fn in_environment(url: &str, variables: &[(&str, &str)]) -> TieredBroker {
         let settings = [format!("tier.url={url}"), "log.level=trace".to_owned()];
-        Stage::start(SMALLEST, None, &settings, variables)
+        TieredBroker::start(SEGMENT_BYTES_MIN, None, &settings, variables)
     }
 
     /// Starts a broker on an existing data directory and the same bucket.
@@ -94,8 +98,8 @@ impl Stage {
         url: &str,
         credentials: &Credentials,
         segment_bytes: u64,
-    ) -> Stage {
-        Stage::start(
+    ) -> TieredBroker {
+        TieredBroker::start(
             segment_bytes,
             Some(data_dir),
             &bucket_settings(url, credentials),
@@ -104,13 +108,13 @@ impl Stage {
     }
 
     /// Starts a broker whose tier is a directory.
-    pub(crate) fn on_folder(folder: &Path, segment_bytes: u64) -> Stage {
-        let url = format!("tier.url=fs://{}", folder.display());
-        Stage::start(segment_bytes, None, &[url], &[])
+    pub(crate) fn on_directory(directory: &Path, segment_bytes: u64) -> TieredBroker {
+        let url = format!("tier.url=fs://{}", directory.display());
+        TieredBroker::start(segment_bytes, None, &[url], &[])
     }
 
     /// Starts a broker on a small disk, which keeps local copies while there is space.
-    pub(crate) fn on_small_disk(disk: &SmallDisk, tier: &[String]) -> Stage {
+    pub(crate) fn on_small_disk(disk: &SmallDisk, tier: &[String]) -> TieredBroker {
         let mut settings = SmallDisk::settings();
         settings.push("topics.local_retention_time=forever".to_owned());
         settings.push("tier.commit_interval=250ms".to_owned());
@@ -120,7 +124,7 @@ impl Stage {
             settings,
             ..BrokerOptions::default()
         });
-        Stage {
+        TieredBroker {
             broker,
             segment_bytes: SmallDisk::SEGMENT_BYTES,
         }
@@ -131,7 +135,7 @@ impl Stage {
         data_dir: Option<&Path>,
         more: &[String],
         variables: &[(&str, &str)],
-    ) -> Stage {
+    ) -> TieredBroker {
         let mut settings = vec![
             format!("topics.segment_bytes={segment_bytes}"),
             format!(
@@ -152,7 +156,7 @@ impl Stage {
                 .collect(),
             ..BrokerOptions::default()
         });
-        Stage {
+        TieredBroker {
             broker,
             segment_bytes,
         }
@@ -168,7 +172,7 @@ impl Stage {
 
     /// Runs the CLI, asserts failure, and returns the exit code and all output.
     #[track_caller]
-    pub(crate) fn refused(&self, arguments: &[&str]) -> (i32, String) {
+    pub(crate) fn run_failing(&self, arguments: &[&str]) -> (i32, String) {
         let output = headwater(&self.broker.endpoint(), arguments);
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let said = text(&output.stdout) + &text(&output.stderr);
@@ -192,23 +196,25 @@ impl Stage {
     }
 
     /// Waits until only the active segments of a topic remain on disk.
-    pub(crate) async fn settled(&self, topic: &str) -> Vec<PartitionTierStatus> {
+    pub(crate) async fn await_settled(&self, topic: &str) -> Vec<PartitionTierStatus> {
         self.until(topic, |partition| self.is_settled(partition))
             .await
     }
 
     /// Waits until all sealed segments of a topic are uploaded, whether or not local copies remain.
-    pub(crate) async fn uploaded(&self, topic: &str) -> Vec<PartitionTierStatus> {
+    pub(crate) async fn await_uploaded(&self, topic: &str) -> Vec<PartitionTierStatus> {
         self.until(topic, is_uploaded).await
     }
 
     async fn until(
         &self,
         topic: &str,
-        so: impl Fn(&PartitionTierStatus) -> bool,
+        condition: impl Fn(&PartitionTierStatus) -> bool,
     ) -> Vec<PartitionTierStatus> {
         WAIT.until(&format!("a tier status of {topic}"), async || {
-            observe(self.status(topic).await, |status| status.iter().all(&so))
+            observe(self.status(topic).await, |status| {
+                status.iter().all(&condition)
+            })
         })
         .await
     }
@@ -226,7 +232,7 @@ impl Stage {
     }
 
     /// Waits until a finding is raised or, if `wanted` is false, cleared.
-    pub(crate) async fn finding(&self, reason: &str, wanted: bool) -> Option<Finding> {
+    pub(crate) async fn await_finding(&self, reason: &str, wanted: bool) -> Option<Finding> {
         let has_reason = |finding: &Finding| finding.reason == reason;
         let findings = WAIT
             .every_ms(200)
@@ -250,7 +256,7 @@ impl Stage {
     }
 
     /// Everything the broker exposes: log, metrics, findings and tier status.
-    pub(crate) async fn said(&self) -> String {
+    pub(crate) async fn diagnostics(&self) -> String {
         let metrics = self.broker.http_get("/metrics").unwrap();
         let findings = self.findings().await;
         let status = self.run(&["tier", "status"]);
@@ -277,8 +283,8 @@ impl Stage {
     #[track_caller]
     pub(crate) fn verify(&self) -> String {
         let quick = self.run(&["tier", "verify", "--quick"]);
-        let whole = self.run(&["tier", "verify"]);
-        format!("{quick}{whole}")
+        let full = self.run(&["tier", "verify"]);
+        format!("{quick}{full}")
     }
 }
 
@@ -287,13 +293,13 @@ fn is_uploaded(partition: &PartitionTierStatus) -> bool {
 }
 
 /// All files below a directory.
-pub(crate) fn files(folder: &Path) -> Vec<PathBuf> {
+pub(crate) fn files(directory: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
-    let mut folders = vec![folder.to_owned()];
-    while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+    let mut directories = vec![directory.to_owned()];
+    while let Some(directory) = directories.pop() {
+        for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
             match entry.file_type() {
-                Ok(kind) if kind.is_dir() => folders.push(entry.path()),
+                Ok(kind) if kind.is_dir() => directories.push(entry.path()),
                 _ => found.push(entry.path()),
             }
         }

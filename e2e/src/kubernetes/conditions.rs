@@ -6,11 +6,11 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use super::{Kubernetes, Object};
 
 /// A resource whose status has conditions.
-pub trait Judged: Object {
+pub trait HasConditions: Object {
     fn conditions(&self) -> &[Condition];
 
     /// Returns the `Ready` condition if it reflects the current generation.
-    fn verdict(&self) -> Option<&Condition> {
+    fn ready_condition(&self) -> Option<&Condition> {
         let ready = condition(self.conditions(), READY)?;
         (ready.observed_generation == self.meta().generation).then_some(ready)
     }
@@ -21,20 +21,21 @@ pub trait Judged: Object {
         let is_false = |kind| {
             condition(self.conditions(), kind).is_some_and(|condition| condition.status == "False")
         };
-        self.verdict().is_some_and(|ready| ready.status == "True")
+        self.ready_condition()
+            .is_some_and(|ready| ready.status == "True")
             && is_false(RECONCILING)
             && is_false(STALLED)
     }
 }
 
-impl Judged for Cluster {
+impl HasConditions for Cluster {
     fn conditions(&self) -> &[Condition] {
         let status = self.status.as_ref();
         status.map_or(&[], |status| &status.conditions)
     }
 }
 
-impl Judged for Topic {
+impl HasConditions for Topic {
     fn conditions(&self) -> &[Condition] {
         let status = self.status.as_ref();
         status.map_or(&[], |status| &status.conditions)
@@ -43,41 +44,43 @@ impl Judged for Topic {
 
 impl Kubernetes {
     /// Waits until a resource is ready at its current generation.
-    pub async fn ready<K: Judged>(&self, namespace: &str, name: &str) -> K {
+    pub async fn ready<K: HasConditions>(&self, namespace: &str, name: &str) -> K {
         self.await_condition(namespace, name, "is Ready", K::is_ready)
             .await
     }
 
     /// Waits until `Ready` is false with `reason`, and returns the message.
-    pub async fn not_ready<K: Judged>(
+    pub async fn not_ready<K: HasConditions>(
         &self,
         namespace: &str,
         name: &str,
         reason: Reason,
     ) -> String {
-        self.not_ready_saying::<K>(namespace, name, reason, "")
+        self.not_ready_with_message::<K>(namespace, name, reason, "")
             .await
     }
 
     /// Like `not_ready`, but also waits until the message contains `words`. A container's
     /// termination message may appear only after its second attempt.
-    pub async fn not_ready_saying<K: Judged>(
+    pub async fn not_ready_with_message<K: HasConditions>(
         &self,
         namespace: &str,
         name: &str,
         reason: Reason,
         words: &str,
     ) -> String {
-        let stands = |object: &K| {
-            object.verdict().is_some_and(|ready| {
+        let is_expected = |object: &K| {
+            object.ready_condition().is_some_and(|ready| {
                 ready.status == "False"
                     && ready.reason == reason.as_str()
                     && ready.message.contains(words)
             })
         };
-        let what = format!("is not ready for {}, saying '{words}'", reason.as_str());
-        let object = self.await_condition(namespace, name, &what, stands).await;
-        let verdict = object.verdict().expect("the wait checked it");
-        verdict.message.clone()
+        let description = format!("is not ready for {}, saying '{words}'", reason.as_str());
+        let object = self
+            .await_condition(namespace, name, &description, is_expected)
+            .await;
+        let ready = object.ready_condition().expect("the wait checked it");
+        ready.message.clone()
     }
 }

@@ -9,46 +9,46 @@ use headwater_client::{Client, Record};
 use headwater_e2e::{History, SmallDisk, Versitygw, read_all, require_root};
 use headwater_wait::Wait;
 
-use crate::stage::{Credentials, Stage, bucket_settings, files, together};
+use crate::harness::{Credentials, TieredBroker, bucket_settings, files, lock_shared};
 
 const MIB: u64 = 1 << 20;
 /// Batch size. Four batches fill a segment.
 const BATCH_BYTES: usize = 256 << 10;
 const FULL: &str = "STORAGE_FULL";
 /// Time for which a full disk is observed: long enough for many disk and tier checks.
-const WATCHED: Duration = Duration::from_secs(5);
+const OBSERVATION_TIME: Duration = Duration::from_secs(5);
 /// Timeout for produce to be accepted again. A disk of this size is uploaded in a fraction of it.
-const RECOVERY: Duration = Duration::from_secs(60);
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The minimum `tier.gc_grace`, plus one garbage collection interval.
-const GRACE_AND_SWEEP: Duration = Duration::from_secs(60 + 60);
+const GC_DELAY: Duration = Duration::from_secs(60 + 60);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs versitygw and root"]
-async fn a_disk_that_fills_while_the_store_is_away_has_room_again_when_it_is_back() {
+async fn disk_that_fills_during_a_store_outage_recovers_when_the_store_returns() {
     require_root();
     let mut server = Versitygw::start();
-    let _turn = together().await;
+    let _guard = lock_shared().await;
     let disk = SmallDisk::mount();
     let credentials = Credentials::new(server.root());
     let settings = bucket_settings(&server.url("e2e"), &credentials);
-    let mut stage = Stage::on_small_disk(&disk, &settings);
-    let client = stage.broker.client().await;
+    let mut harness = TieredBroker::on_small_disk(&disk, &settings);
+    let client = harness.broker.client().await;
     let admin = client.admin();
     let created = admin.create_topic("t", 1, TopicConfig::default(), false);
     created.await.unwrap();
-    let mut producing = Producing::new(&client);
+    let mut appender = Appender::new(&client);
     for _ in 0..12 {
-        producing.append().await.unwrap();
+        appender.append().await.unwrap();
     }
-    let before = stage.uploaded("t").await.remove(0);
+    let before = harness.await_uploaded("t").await.remove(0);
     let tiered_end = before.tier_end_offset;
     assert!(Some(0) < tiered_end, "{before:?}");
     assert_eq!(before.local_start_offset, 0, "there is room for copies");
 
     server.kill();
-    let filled = producing.fill().await;
+    let filled = appender.fill().await;
     assert!(100 < filled, "only {filled} batches until {FULL}");
-    let waits = |status: &PartitionTierStatus| {
+    let assert_nothing_dropped = |status: &PartitionTierStatus| {
         assert_eq!(status.tier_end_offset, tiered_end, "{status:?}");
         assert!(
             Some(status.local_start_offset) <= tiered_end,
@@ -56,69 +56,70 @@ async fn a_disk_that_fills_while_the_store_is_away_has_room_again_when_it_is_bac
         );
     };
     let watched = Instant::now();
-    while watched.elapsed() < WATCHED {
-        assert_eq!(producing.append().await.unwrap_err(), FULL);
-        waits(&stage.status("t").await[0]);
+    while watched.elapsed() < OBSERVATION_TIME {
+        assert_eq!(appender.append().await.unwrap_err(), FULL);
+        assert_nothing_dropped(&harness.status("t").await[0]);
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let finding = stage.finding(FULL, true).await.unwrap();
+    let finding = harness.await_finding(FULL, true).await.unwrap();
     eprintln!(
         "{}: {}; {}",
         finding.reason, finding.message, finding.remedy
     );
-    let says = |words: &str| assert!(finding.remedy.contains(words), "{words}: {finding:?}");
-    says("await upload to the tier");
-    says("TIER_UNAVAILABLE");
+    let assert_remedy =
+        |words: &str| assert!(finding.remedy.contains(words), "{words}: {finding:?}");
+    assert_remedy("await upload to the tier");
+    assert_remedy("TIER_UNAVAILABLE");
     // A killed broker drops nothing on restart either, although its journals have released some
     // space.
-    stage.broker.kill();
-    stage.broker.restart();
-    producing.fill().await;
-    waits(&stage.status("t").await[0]);
+    harness.broker.kill();
+    harness.broker.restart();
+    appender.fill().await;
+    assert_nothing_dropped(&harness.status("t").await[0]);
 
     server.restart();
     let back = Instant::now();
-    producing.recovers(RECOVERY).await;
+    appender.wait_for_recovery(RECOVERY_TIMEOUT).await;
     let recovered = back.elapsed();
-    stage.finding(FULL, false).await;
-    let status = stage.uploaded("t").await;
+    harness.await_finding(FULL, false).await;
+    let status = harness.await_uploaded("t").await;
     eprintln!(
         "{filled} batches until the disk was full; room {recovered:.1?} after the store was back"
     );
     assert!(tiered_end < status[0].tier_end_offset, "{status:?}");
-    let faults = producing.history.faults(&read_all(&client, "t").await);
-    assert_eq!(faults, [""; 0]);
-    stage.verify();
+    let violations = appender.history.violations(&read_all(&client, "t").await);
+    assert_eq!(violations, [""; 0]);
+    harness.verify();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root"]
-async fn a_tier_on_the_disk_itself_takes_the_copies_at_once_and_counts_as_what_fills_it() {
+async fn tier_on_the_same_disk_replaces_local_copies_and_counts_as_disk_usage() {
     require_root();
-    let _turn = together().await;
+    let _guard = lock_shared().await;
     let disk = SmallDisk::mount();
     let settings = ["tier.url=fs:", "tier.gc_grace=1m", "tier.gc_interval=1m"];
-    let stage = Stage::on_small_disk(&disk, &settings.map(str::to_owned));
-    let client = stage.broker.client().await;
+    let harness = TieredBroker::on_small_disk(&disk, &settings.map(str::to_owned));
+    let client = harness.broker.client().await;
     let admin = client.admin();
     let created = admin.create_topic("t", 1, TopicConfig::default(), false);
     created.await.unwrap();
-    let mut producing = Producing::new(&client);
+    let mut appender = Appender::new(&client);
     // Append in portions: appending faster than segments are copied would fill the disk with the
     // log alone.
     for _ in 0..5 {
         for _ in 0..16 {
-            producing.append().await.unwrap();
+            appender.append().await.unwrap();
         }
-        let status = stage.settled("t").await.remove(0);
+        let status = harness.await_settled("t").await.remove(0);
         assert_eq!(Some(status.local_start_offset), status.tier_end_offset);
         // Only the active segment remains.
-        stage.await_local_segments(1).await;
+        harness.await_local_segments(1).await;
     }
 
-    let filled = producing.fill_up().await;
-    let in_tier = bytes(&stage, "tier");
-    let in_log = bytes(&stage, "topics");
+    let filled = appender.fill_up().await;
+    let in_tier = bytes(&harness, "tier");
+    let in_log = bytes(&harness, "topics");
     eprintln!(
         "{filled} batches more until the disk was full: {} MiB in the tier, {} MiB in the log",
         in_tier / MIB,
@@ -128,75 +129,77 @@ async fn a_tier_on_the_disk_itself_takes_the_copies_at_once_and_counts_as_what_f
     // tier nor the log alone has filled the disk. Segments sealed after there was no space for a
     // copy are in the log, and only uploads in progress are in both.
     let both = in_tier + in_log;
-    let acked = (producing.history.acked_count() * BATCH_BYTES) as u64;
+    let acked = (appender.history.acked_count() * BATCH_BYTES) as u64;
     assert!(16 * MIB < in_tier, "{in_tier} bytes in the tier");
     assert!(40 * MIB < both, "{both} bytes");
     assert!(both < acked + 4 * MIB, "{both} bytes for {acked}");
-    let faults = producing.history.faults(&read_all(&client, "t").await);
-    assert_eq!(faults, [""; 0]);
+    let violations = appender.history.violations(&read_all(&client, "t").await);
+    assert_eq!(violations, [""; 0]);
 
-    let finding = stage.finding(FULL, true).await.unwrap();
+    let finding = harness.await_finding(FULL, true).await.unwrap();
     assert!(finding.remedy.contains("tier.gc_grace"), "{finding:?}");
-    let end = stage.status("t").await[0].high_watermark as u64;
+    let end = harness.status("t").await[0].high_watermark as u64;
     let deleted = Instant::now();
     let ranges = [(0, Some(end))];
     admin.delete_records("t", &ranges).await.unwrap();
-    producing.recovers(GRACE_AND_SWEEP + RECOVERY).await;
+    appender
+        .wait_for_recovery(GC_DELAY + RECOVERY_TIMEOUT)
+        .await;
     eprintln!(
         "room {:.0?} after the records were deleted",
         deleted.elapsed()
     );
-    stage.finding(FULL, false).await;
+    harness.await_finding(FULL, false).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs root"]
-async fn a_broker_whose_tier_is_on_its_disk_starts_without_a_free_byte_there() {
+async fn broker_with_the_tier_on_its_disk_starts_when_that_disk_is_full() {
     require_root();
-    let _turn = together().await;
+    let _guard = lock_shared().await;
     let disk = SmallDisk::mount();
-    let mut stage = Stage::on_small_disk(&disk, &["tier.url=fs:".to_owned()]);
-    let client = stage.broker.client().await;
+    let mut harness = TieredBroker::on_small_disk(&disk, &["tier.url=fs:".to_owned()]);
+    let client = harness.broker.client().await;
     let admin = client.admin();
     let created = admin.create_topic("t", 1, TopicConfig::default(), false);
     created.await.unwrap();
-    let mut producing = Producing::new(&client);
+    let mut appender = Appender::new(&client);
     for _ in 0..12 {
-        producing.append().await.unwrap();
+        appender.append().await.unwrap();
     }
-    stage.settled("t").await;
-    stage.broker.kill();
+    harness.await_settled("t").await;
+    harness.broker.kill();
     let others = disk.path().join("others");
     let filled = std::fs::write(&others, vec![0; 64 * MIB as usize]);
     assert!(filled.is_err(), "there is room left");
 
-    stage.broker.restart();
-    assert_eq!(producing.append().await.unwrap_err(), FULL);
-    let faults = producing.history.faults(&read_all(&client, "t").await);
-    assert_eq!(faults, [""; 0]);
+    harness.broker.restart();
+    assert_eq!(appender.append().await.unwrap_err(), FULL);
+    let violations = appender.history.violations(&read_all(&client, "t").await);
+    assert_eq!(violations, [""; 0]);
     std::fs::remove_file(&others).unwrap();
-    producing.recovers(RECOVERY).await;
-    stage.settled("t").await;
+    appender.wait_for_recovery(RECOVERY_TIMEOUT).await;
+    harness.await_settled("t").await;
 }
 
 /// Total size of the files below a subdirectory of the data directory.
-fn bytes(stage: &Stage, folder: &str) -> u64 {
-    let files = files(&stage.broker.data_dir().join(folder)).into_iter();
+fn bytes(harness: &TieredBroker, directory: &str) -> u64 {
+    let files = files(&harness.broker.data_dir().join(directory)).into_iter();
     // A file that is deleted meanwhile takes no space.
     let lengths = files.filter_map(|path| path.metadata().ok());
     lengths.map(|metadata| metadata.len()).sum()
 }
 
 /// Appends to partition 0 of topic `t`, and records the acknowledgements.
-struct Producing {
+struct Appender {
     client: Client,
     history: History,
     next: u64,
 }
 
-impl Producing {
-    fn new(client: &Client) -> Producing {
-        Producing {
+impl Appender {
+    fn new(client: &Client) -> Appender {
+        Appender {
             client: client.clone(),
             history: History::default(),
             next: 0,
@@ -236,7 +239,7 @@ impl Producing {
     async fn fill_up(&mut self) -> u32 {
         let mut batches = 0;
         let mut full = Instant::now();
-        while full.elapsed() < WATCHED {
+        while full.elapsed() < OBSERVATION_TIME {
             let more = self.fill().await;
             if 0 < more {
                 batches += more;
@@ -248,8 +251,8 @@ impl Producing {
     }
 
     /// Waits until a batch is accepted again.
-    async fn recovers(&mut self, patience: Duration) {
-        Wait::up_to(patience)
+    async fn wait_for_recovery(&mut self, timeout: Duration) {
+        Wait::up_to(timeout)
             .every_ms(100)
             .until("the broker accepts records again", async || {
                 self.append()

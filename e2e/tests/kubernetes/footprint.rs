@@ -17,31 +17,36 @@ const RECONCILIATIONS: &str = "headwater_operator_reconciliations_total";
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn the_operator_is_small_quick_and_silent_when_nothing_changes() {
+async fn operator_is_small_fast_and_idle_when_nothing_changes() {
     let kube = Kubernetes::start().await;
     kube.shared().await;
-    quiet(&kube).await;
+    wait_until_idle(&kube).await;
     let idle_bytes = kube.operator_memory_bytes().await;
     let before = kube.counters().await;
     let (applied, ready) = many_topics(&kube, SHARED, TOPICS).await;
-    quiet(&kube).await;
+    wait_until_idle(&kube).await;
     let after = kube.counters().await;
     let busy_bytes = kube.operator_memory_bytes().await;
 
-    let reconciliations = grown(&before, &after, RECONCILIATIONS, &[]);
-    let requests = grown(&before, &after, REQUESTS, &[]);
-    let leases = grown(&before, &after, REQUESTS, &["resource=\"leases\""]);
+    let reconciliations = increase(&before, &after, RECONCILIATIONS, &[]);
+    let requests = increase(&before, &after, REQUESTS, &[]);
+    let leases = increase(&before, &after, REQUESTS, &["resource=\"leases\""]);
     let writes = after.writes() - before.writes();
 
-    let begun = kube.counters().await;
+    let steady_start = kube.counters().await;
     tokio::time::sleep(STEADY).await;
-    let ended = kube.counters().await;
-    let steady_writes = ended.writes() - begun.writes();
-    let steady_calls = grown(&begun, &ended, REQUESTS, &[]);
-    let steady_leases = grown(&begun, &ended, REQUESTS, &["resource=\"leases\""]);
+    let steady_end = kube.counters().await;
+    let steady_writes = steady_end.writes() - steady_start.writes();
+    let steady_calls = increase(&steady_start, &steady_end, REQUESTS, &[]);
+    let steady_leases = increase(
+        &steady_start,
+        &steady_end,
+        REQUESTS,
+        &["resource=\"leases\""],
+    );
 
     eprintln!("| figure | value |\n| --- | --- |");
-    let row = |figure: &str, value: String| eprintln!("| {figure} | {value} |");
+    let row = |metric: &str, value: String| eprintln!("| {metric} | {value} |");
     row(
         "image",
         format!("{:.1} MB", kube.image_bytes() as f64 / 1e6),
@@ -89,8 +94,8 @@ async fn the_operator_is_small_quick_and_silent_when_nothing_changes() {
     }
 
     discard(&kube).await;
-    let wrong = ended.since(&begun);
-    assert_eq!(steady_writes, 0.0, "in the steady state: {wrong:#?}");
+    let unexpected = steady_end.since(&steady_start);
+    assert_eq!(steady_writes, 0.0, "in the steady state: {unexpected:#?}");
     assert!(busy_bytes < 128 << 20, "{}", mebibytes(busy_bytes));
     assert!(ready < Duration::from_secs(120), "{ready:?}");
 }
@@ -119,7 +124,7 @@ pub(crate) async fn many_topics(
 }
 
 /// Waits until the operator has written nothing for a while.
-pub(crate) async fn quiet(kube: &Kubernetes) {
+pub(crate) async fn wait_until_idle(kube: &Kubernetes) {
     let mut written = kube.counters().await.writes();
     let mut since = Instant::now();
     let start = since;
@@ -136,7 +141,7 @@ pub(crate) async fn quiet(kube: &Kubernetes) {
     }
 }
 
-fn grown(before: &Counters, after: &Counters, name: &str, labels: &[&str]) -> f64 {
+fn increase(before: &Counters, after: &Counters, name: &str, labels: &[&str]) -> f64 {
     after.sum(name, labels) - before.sum(name, labels)
 }
 

@@ -15,20 +15,20 @@ const LOG_LINES_MAX: i64 = 60;
 
 impl Kubernetes {
     /// Returns the events, pods and logs of `namespace` and of the operator's namespace.
-    pub(super) async fn diagnosis(&self, namespace: &str) -> String {
+    pub(super) async fn diagnostics(&self, namespace: &str) -> String {
         let mut text = String::new();
         let mut namespaces = vec![namespace];
         if namespace != NAMESPACE {
             namespaces.push(NAMESPACE);
         }
         for namespace in namespaces {
-            self.show_events(namespace, &mut text).await;
-            self.show_pods(namespace, &mut text).await;
+            self.write_events(namespace, &mut text).await;
+            self.write_pods(namespace, &mut text).await;
         }
         text
     }
 
-    async fn show_events(&self, namespace: &str, text: &mut String) {
+    async fn write_events(&self, namespace: &str, text: &mut String) {
         let api = self.api::<Event>(namespace);
         let mut events = match api.list(&ListParams::default()).await {
             Ok(events) => events.items,
@@ -40,20 +40,20 @@ impl Kubernetes {
         events.sort_by_key(|event| event.creation_timestamp());
         let _ = writeln!(text, "--- events of {namespace}");
         for event in events.iter().rev().take(EVENTS_MAX).rev() {
-            let about = &event.involved_object;
+            let object = &event.involved_object;
             let _ = writeln!(
                 text,
                 "{} {}/{} {}: {}",
                 event.type_.as_deref().unwrap_or_default(),
-                about.kind.as_deref().unwrap_or_default(),
-                about.name.as_deref().unwrap_or_default(),
+                object.kind.as_deref().unwrap_or_default(),
+                object.name.as_deref().unwrap_or_default(),
                 event.reason.as_deref().unwrap_or_default(),
                 event.message.as_deref().unwrap_or_default(),
             );
         }
     }
 
-    async fn show_pods(&self, namespace: &str, text: &mut String) {
+    async fn write_pods(&self, namespace: &str, text: &mut String) {
         let pods = self.api::<Pod>(namespace);
         let Ok(listed) = pods.list(&ListParams::default()).await else {
             return;

@@ -4,12 +4,12 @@ use std::time::Instant;
 
 use headwater_e2e::{Versitygw, read_all};
 
-use crate::flights::many;
-use crate::stage::{Credentials, Stage, alone};
+use crate::flights::year_of_flights;
+use crate::harness::{Credentials, TieredBroker, lock_exclusive};
 
 const MIB: u64 = 1 << 20;
 /// Partition count and segment size of each measurement.
-const SUBJECTS: [(usize, u64); 3] = [(1, MIB), (4, MIB), (1, 32 * MIB)];
+const CASES: [(usize, u64); 3] = [(1, MIB), (4, MIB), (1, 32 * MIB)];
 /// The write requests, which object stores charge the most for.
 const WRITES: [&str; 4] = [
     "s3_PutObject",
@@ -22,15 +22,15 @@ const WRITES: [&str; 4] = [
 #[ignore = "needs versitygw and HEADWATER_FLIGHTS"]
 async fn uploads_and_cold_reads_are_measured() {
     let mut server = Versitygw::start();
-    let _turn = alone().await;
+    let _guard = lock_exclusive().await;
     let scratch = tempfile::tempdir().unwrap();
     let file = scratch.path().join("flights.ndjson");
-    let flights = many();
+    let flights = year_of_flights();
     std::fs::write(&file, &flights).unwrap();
     let mut table = "| partitions | segments | up | cold read | puts | puts for a GB |\n\
                      | --- | --- | --- | --- | --- | --- |\n"
         .to_owned();
-    for (partitions, segment_bytes) in SUBJECTS {
+    for (partitions, segment_bytes) in CASES {
         if flights.len() as u64 <= segment_bytes {
             continue;
         }
@@ -44,9 +44,9 @@ async fn uploads_and_cold_reads_are_measured() {
 
 async fn measure(server: &Versitygw, file: &str, partitions: usize, segment_bytes: u64) -> String {
     let credentials = Credentials::new(server.root());
-    let mut stage = Stage::in_bucket(&server.url("e2e"), &credentials, segment_bytes);
+    let mut harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, segment_bytes);
     let count = partitions.to_string();
-    stage.run(&[
+    harness.run(&[
         "topic",
         "create",
         "flights",
@@ -54,14 +54,17 @@ async fn measure(server: &Versitygw, file: &str, partitions: usize, segment_byte
         &count,
         "--tiering=false",
     ]);
-    stage.run(&["produce", "flights", "--file", file]);
-    assert_eq!(stage.metric("headwater_tier_segments_uploaded_total"), 0.0);
+    harness.run(&["produce", "flights", "--file", file]);
+    assert_eq!(
+        harness.metric("headwater_tier_segments_uploaded_total"),
+        0.0
+    );
 
     // Enabling tiering uploads the topic from its start.
     let before = puts(server);
     let start = Instant::now();
-    stage.run(&["topic", "edit", "flights", "--tiering=true"]);
-    let status = stage.settled("flights").await;
+    harness.run(&["topic", "edit", "flights", "--tiering=true"]);
+    let status = harness.await_settled("flights").await;
     let up = start.elapsed();
     let puts = puts(server) - before;
     let segments: i64 = status
@@ -71,9 +74,9 @@ async fn measure(server: &Versitygw, file: &str, partitions: usize, segment_byte
     let bytes: i64 = status.iter().map(|partition| partition.tiered_bytes).sum();
 
     // Restart to clear the broker's caches.
-    assert!(stage.broker.stop().success());
-    stage.broker.restart();
-    let client = stage.broker.client().await;
+    assert!(harness.broker.stop().success());
+    harness.broker.restart();
+    let client = harness.broker.client().await;
     let start = Instant::now();
     let records = read_all(&client, "flights").await;
     let down = start.elapsed();
@@ -82,7 +85,7 @@ async fn measure(server: &Versitygw, file: &str, partitions: usize, segment_byte
         .map(|partition| partition.high_watermark)
         .sum();
     assert_eq!(records.len() as i64, ends);
-    let read = stage.metric("headwater_tier_read_bytes_total");
+    let read = harness.metric("headwater_tier_read_bytes_total");
     assert!(
         bytes as f64 <= read,
         "{read} of {bytes} bytes came from the tier"

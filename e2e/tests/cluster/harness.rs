@@ -52,7 +52,7 @@ impl Cluster {
         let config = TopicConfig::default();
         let created = admin.create_topic(Cluster::TOPIC, Cluster::PARTITIONS, config, false);
         created.await.expect("the topic can be created");
-        cluster.whole().await;
+        cluster.wait_healthy().await;
         cluster
     }
 
@@ -65,12 +65,12 @@ impl Cluster {
     }
 
     /// Waits until every partition has a leader and all its replicas are in sync.
-    pub(crate) async fn whole(&self) -> Vec<Partition> {
+    pub(crate) async fn wait_healthy(&self) -> Vec<Partition> {
         let admin = self.client().await.admin();
         WAIT.until("all partitions are healthy", async || {
             let partitions = admin.list_partitions(Cluster::TOPIC).await;
             observe(partitions.map_err(|error| error.to_string())?, |all| {
-                all.iter().all(|partition| self.is_whole(partition))
+                all.iter().all(|partition| self.is_healthy(partition))
             })
         })
         .await
@@ -95,7 +95,7 @@ impl Cluster {
     }
 
     /// Waits until the quorum has fenced a broker that is down.
-    pub(crate) async fn fenced(&self, id: i32) {
+    pub(crate) async fn wait_fenced(&self, id: i32) {
         let admin = self.client().await.admin();
         WAIT.until(&format!("broker {id} is fenced"), async || {
             let brokers = admin.brokers().await.unwrap_or_default();
@@ -108,22 +108,22 @@ impl Cluster {
     }
 
     /// Waits until a partition has committed an offset.
-    pub(crate) async fn commits(&self, partition: i32, offset: u64) {
+    pub(crate) async fn wait_committed(&self, partition: i32, offset: u64) {
         WAIT.until(&format!("offset {offset} is committed"), async || {
-            let high_watermark = self.whole().await[partition as usize].high_watermark;
+            let high_watermark = self.wait_healthy().await[partition as usize].high_watermark;
             observe(high_watermark, |end| *end > offset as i64)
         })
         .await;
     }
 
-    fn is_whole(&self, partition: &Partition) -> bool {
+    fn is_healthy(&self, partition: &Partition) -> bool {
         self.brokers.contains_key(&partition.leader)
             && partition.replicas.len() == self.brokers.len()
             && partition.in_sync_replicas.len() == self.brokers.len()
     }
 
     /// Waits until `broker` reports newer leader epochs for all of these partitions.
-    pub(crate) async fn hears_of_newer_leaders(&self, broker: i32, led: &[Partition]) {
+    pub(crate) async fn wait_for_newer_epochs(&self, broker: i32, led: &[Partition]) {
         let admin = self.brokers[&broker].client().await.admin();
         WAIT.until(
             &format!("broker {broker} knows newer leaders"),
@@ -143,18 +143,18 @@ impl Cluster {
     }
 
     /// Waits until all replicas of each partition are identical. All producers must have stopped.
-    pub(crate) async fn copies_are_equal(&self) {
+    pub(crate) async fn wait_replicas_equal(&self) {
         let admin = self.client().await.admin();
         let topic = admin.get_topic(Cluster::TOPIC).await;
         let topic_id = topic.expect("the topic is there").topic_id;
         for partition in 0..Cluster::PARTITIONS {
-            let folder = |broker: &Broker| -> PathBuf {
+            let directory = |broker: &Broker| -> PathBuf {
                 let topic = broker.data_dir().join("topics").join(&topic_id);
                 topic.join(partition.to_string())
             };
-            let folders: Vec<PathBuf> = self.brokers.values().map(folder).collect();
+            let directories: Vec<PathBuf> = self.brokers.values().map(directory).collect();
             WAIT.until("the replicas are equal", async || {
-                difference(&folders).map_or(Ok(()), Err)
+                difference(&directories).map_or(Ok(()), Err)
             })
             .await;
         }

@@ -6,22 +6,26 @@ use headwater_client::Client;
 use headwater_crds::{BrokerStatus, Cluster, Topic};
 use headwater_e2e::Load;
 use headwater_e2e::kubernetes::{
-    Judged as _, Kubernetes, NAMESPACE, cluster, expect_intact, kubectl, topic, uid,
+    HasConditions as _, Kubernetes, NAMESPACE, cluster, expect_intact, kubectl, topic, uid,
 };
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use serde_json::{Value, json};
 
 pub(crate) const PARTITIONS: u32 = 6;
 
-pub(crate) struct Several<'a> {
+pub(crate) struct MultiBroker<'a> {
     pub(crate) kube: &'a Kubernetes,
     pub(crate) name: &'static str,
 }
 
-impl<'a> Several<'a> {
+impl<'a> MultiBroker<'a> {
     /// Applies both resources together, as if from one file. `spec` holds the Cluster's fields
     /// other than storage.
-    pub(crate) async fn start(kube: &'a Kubernetes, name: &'static str, spec: &str) -> Several<'a> {
+    pub(crate) async fn start(
+        kube: &'a Kubernetes,
+        name: &'static str,
+        spec: &str,
+    ) -> MultiBroker<'a> {
         let start = Instant::now();
         let both = cluster(name, &format!("{{storage: {{size: 1Gi}}, {spec}}}"))
             + &topic(
@@ -32,7 +36,7 @@ impl<'a> Several<'a> {
         kube.ready::<Topic>(NAMESPACE, name).await;
         kube.ready::<Cluster>(NAMESPACE, name).await;
         eprintln!("{name}: ready after {:.1?}", start.elapsed());
-        Several { kube, name }
+        MultiBroker { kube, name }
     }
 
     pub(crate) fn topic(&self) -> String {
@@ -40,7 +44,7 @@ impl<'a> Several<'a> {
     }
 
     pub(crate) fn load(&self, client: &Client) -> Load {
-        Load::start_gently(
+        Load::start_throttled(
             client,
             &self.topic(),
             PARTITIONS,
@@ -62,7 +66,7 @@ impl<'a> Several<'a> {
     }
 
     /// Patches the Cluster's spec.
-    pub(crate) async fn ask(&self, spec: Value) {
+    pub(crate) async fn patch(&self, spec: Value) {
         self.kube
             .patch::<Cluster>(NAMESPACE, self.name, json!({"spec": spec}))
             .await;
@@ -71,7 +75,7 @@ impl<'a> Several<'a> {
     /// Patches the Cluster's spec and waits until it is ready.
     pub(crate) async fn change(&self, spec: Value) {
         let start = Instant::now();
-        self.ask(spec.clone()).await;
+        self.patch(spec.clone()).await;
         self.kube.ready::<Cluster>(NAMESPACE, self.name).await;
         eprintln!("{}: {spec} took {:.1?}", self.name, start.elapsed());
     }
@@ -95,7 +99,7 @@ impl<'a> Several<'a> {
         let claims = async || {
             (self
                 .kube
-                .of_cluster::<PersistentVolumeClaim>(self.name)
+                .list_for_cluster::<PersistentVolumeClaim>(self.name)
                 .await
                 .len()
                 == replicas)
@@ -107,7 +111,7 @@ impl<'a> Several<'a> {
     }
 
     pub(crate) async fn pod_uids(&self) -> Vec<String> {
-        let pods = self.kube.of_cluster::<Pod>(self.name).await;
+        let pods = self.kube.list_for_cluster::<Pod>(self.name).await;
         pods.iter().map(uid).collect()
     }
 
@@ -133,11 +137,11 @@ impl<'a> Several<'a> {
             .delete::<PersistentVolumeClaim>(NAMESPACE, lost.claim.as_ref().unwrap())
             .await;
         self.kube.delete::<Pod>(NAMESPACE, &lost.pod).await;
-        self.replaced(&lost).await;
+        self.await_replacement(&lost).await;
     }
 
     /// Waits until a broker with a new id has replaced `lost` and all replicas are in sync.
-    pub(crate) async fn replaced(&self, lost: &BrokerStatus) {
+    pub(crate) async fn await_replacement(&self, lost: &BrokerStatus) {
         let start = Instant::now();
         let is_replaced = |cluster: &Cluster| {
             let mut brokers = cluster.status.iter().flat_map(|status| &status.brokers);

@@ -5,76 +5,81 @@ use std::time::Instant;
 
 use headwater_e2e::{Account, Versitygw, sample_day};
 
-use crate::flights::{many, timestamp_ms};
+use crate::flights::{timestamp_ms, year_of_flights};
+use crate::harness::{Credentials, SEGMENT_BYTES_MIN, TieredBroker, lock_shared};
 use crate::s3_server::S3Server;
-use crate::stage::{Credentials, SMALLEST, Stage, together};
 
 const MIB: u64 = 1 << 20;
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs versitygw and HEADWATER_FLIGHTS"]
-async fn flights_come_back_from_s3_as_they_went_in() {
+async fn flights_round_trip_through_s3() {
     let server = Versitygw::start();
-    let _turn = together().await;
+    let _guard = lock_shared().await;
     let credentials = Credentials::new(server.root());
-    let stage = Stage::in_bucket(&server.url("e2e"), &credentials, MIB);
-    there_and_back(stage, 1, &many(), &server.url("e2e")).await;
+    let harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, MIB);
+    assert_round_trip(harness, 1, &year_of_flights(), &server.url("e2e")).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs versitygw and HEADWATER_FLIGHTS"]
-async fn flights_of_four_partitions_come_back_from_s3_as_they_went_in() {
+async fn flights_in_four_partitions_round_trip_through_s3() {
     let server = Versitygw::start();
-    let _turn = together().await;
+    let _guard = lock_shared().await;
     let credentials = Credentials::new(server.root());
-    let stage = Stage::in_bucket(&server.url("e2e"), &credentials, MIB);
-    there_and_back(stage, 4, &many(), &server.url("e2e")).await;
+    let harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, MIB);
+    assert_round_trip(harness, 4, &year_of_flights(), &server.url("e2e")).await;
 }
 
 /// A different S3 implementation, which keeps objects in memory and enforces conditional writes.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs HEADWATER_FLIGHTS"]
-async fn flights_come_back_from_a_server_in_memory_as_they_went_in() {
-    let _turn = together().await;
+async fn flights_round_trip_through_an_in_memory_s3_server() {
+    let _guard = lock_shared().await;
     let server = S3Server::start().await;
     let credentials = Credentials::new(&Account {
         access: server.access_key().to_owned(),
         secret: server.secret_key().to_owned(),
     });
     let url = server.url("e2e");
-    let stage = Stage::in_bucket(&url, &credentials, MIB);
-    there_and_back(stage, 1, &many(), &url).await;
+    let harness = TieredBroker::in_bucket(&url, &credentials, MIB);
+    assert_round_trip(harness, 1, &year_of_flights(), &url).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs HEADWATER_FLIGHTS"]
-async fn flights_come_back_from_a_folder_as_they_went_in() {
-    let _turn = together().await;
-    let folder = tempfile::tempdir().unwrap();
-    let stage = Stage::on_folder(folder.path(), MIB);
-    there_and_back(stage, 4, &many(), &url(folder.path())).await;
+async fn flights_round_trip_through_a_directory() {
+    let _guard = lock_shared().await;
+    let directory = tempfile::tempdir().unwrap();
+    let harness = TieredBroker::on_directory(directory.path(), MIB);
+    assert_round_trip(harness, 4, &year_of_flights(), &url(directory.path())).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_day_of_flights_comes_back_from_a_folder_as_it_went_in() {
-    let _turn = together().await;
-    let folder = tempfile::tempdir().unwrap();
-    let stage = Stage::on_folder(folder.path(), SMALLEST);
+async fn day_of_flights_round_trips_through_a_directory() {
+    let _guard = lock_shared().await;
+    let directory = tempfile::tempdir().unwrap();
+    let harness = TieredBroker::on_directory(directory.path(), SEGMENT_BYTES_MIN);
     let day = std::fs::read_to_string(sample_day()).unwrap();
-    there_and_back(stage, 1, &day, &url(folder.path())).await;
+    assert_round_trip(harness, 1, &day, &url(directory.path())).await;
 }
 
-fn url(folder: &Path) -> String {
-    format!("fs://{}", folder.display())
+fn url(directory: &Path) -> String {
+    format!("fs://{}", directory.display())
 }
 
-pub(crate) async fn there_and_back(mut stage: Stage, partitions: usize, text: &str, url: &str) {
+pub(crate) async fn assert_round_trip(
+    mut harness: TieredBroker,
+    partitions: usize,
+    text: &str,
+    url: &str,
+) {
     let source: Vec<&str> = text.lines().collect();
     let scratch = tempfile::tempdir().unwrap();
     let file = scratch.path().join("flights.ndjson");
     std::fs::write(&file, text).unwrap();
     let file = file.to_str().unwrap();
-    stage.run(&[
+    harness.run(&[
         "topic",
         "create",
         "flights",
@@ -82,9 +87,9 @@ pub(crate) async fn there_and_back(mut stage: Stage, partitions: usize, text: &s
         &partitions.to_string(),
     ]);
     let start = Instant::now();
-    stage.run(&["produce", "flights", "--file", file]);
+    harness.run(&["produce", "flights", "--file", file]);
     let produced = start.elapsed();
-    let status = stage.settled("flights").await;
+    let status = harness.await_settled("flights").await;
     let tiered: i64 = status
         .iter()
         .map(|partition| partition.tiered_segments)
@@ -97,7 +102,7 @@ pub(crate) async fn there_and_back(mut stage: Stage, partitions: usize, text: &s
     );
 
     // Only the active segments remain on disk.
-    stage.await_local_segments(partitions).await;
+    harness.await_local_segments(partitions).await;
     for partition in &status {
         assert_eq!(partition.log_start_offset, 0, "{partition:?}");
         assert_eq!(partition.tier_start_offset, Some(0), "{partition:?}");
@@ -106,41 +111,41 @@ pub(crate) async fn there_and_back(mut stage: Stage, partitions: usize, text: &s
         assert!(end < partition.high_watermark, "{partition:?}");
         assert!(partition.tiering && partition.last_error.is_empty());
     }
-    says_so(&stage, partitions, url);
-    same(&stage, partitions, &source);
+    assert_status_output(&harness, partitions, url);
+    assert_same_records(&harness, partitions, &source);
 
     // A restart neither loses nor reuploads anything.
-    let objects = stage.verify();
-    assert!(stage.broker.stop().success());
-    stage.broker.restart();
-    same(&stage, partitions, &source);
-    assert_eq!(stage.verify(), objects);
-    since(&stage, &source);
+    let objects = harness.verify();
+    assert!(harness.broker.stop().success());
+    harness.broker.restart();
+    assert_same_records(&harness, partitions, &source);
+    assert_eq!(harness.verify(), objects);
+    assert_timestamp_lookup(&harness, &source);
 }
 
 /// Checks the output of `tier status`.
-fn says_so(stage: &Stage, partitions: usize, url: &str) {
-    let shown = stage.run(&["tier", "status", "flights"]);
-    let verified = stage.verify();
-    eprintln!("$ headwater tier status flights\n{shown}$ headwater tier verify\n{verified}");
+fn assert_status_output(harness: &TieredBroker, partitions: usize, url: &str) {
+    let status_text = harness.run(&["tier", "status", "flights"]);
+    let verified = harness.verify();
+    eprintln!("$ headwater tier status flights\n{status_text}$ headwater tier verify\n{verified}");
     assert!(
-        shown.contains(url) && shown.contains("reachable"),
-        "{shown}"
+        status_text.contains(url) && status_text.contains("reachable"),
+        "{status_text}"
     );
     for partition in 0..partitions {
         assert!(
-            shown.contains(&format!("default/flights/{partition}")),
-            "{shown}"
+            status_text.contains(&format!("default/flights/{partition}")),
+            "{status_text}"
         );
     }
 }
 
 /// Asserts that all lines are present, in source order within each partition.
-fn same(stage: &Stage, partitions: usize, source: &[&str]) {
+fn assert_same_records(harness: &TieredBroker, partitions: usize, source: &[&str]) {
     let mut all = Vec::new();
     for partition in 0..partitions {
         let number = partition.to_string();
-        let part = stage.run(&["consume", "flights", "-p", &number, "-o", "ndjson"]);
+        let part = harness.run(&["consume", "flights", "-p", &number, "-o", "ndjson"]);
         let mut rest = source.iter();
         let mut count = 0;
         for line in part.lines() {
@@ -166,10 +171,10 @@ fn same(stage: &Stage, partitions: usize, source: &[&str]) {
 }
 
 /// Asserts that a timestamp lookup works in the tier.
-fn since(stage: &Stage, source: &[&str]) {
+fn assert_timestamp_lookup(harness: &TieredBroker, source: &[&str]) {
     let from_ms = timestamp_ms(source[source.len() / 2]);
     let from = format!("@{from_ms}");
-    let found = stage.run(&["consume", "flights", "--from", &from, "-o", "ndjson"]);
+    let found = harness.run(&["consume", "flights", "--from", &from, "-o", "ndjson"]);
     let mut found: Vec<&str> = found.lines().collect();
     let later = source.iter().filter(|line| from_ms <= timestamp_ms(line));
     let mut expected: Vec<&str> = later.copied().collect();

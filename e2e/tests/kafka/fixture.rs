@@ -7,7 +7,7 @@ use headwater_client::{Client, ConsumerRecord};
 use headwater_e2e::{Broker, BrokerOptions, free_port, read_all, start_cluster};
 use tempfile::TempDir;
 
-use crate::client::{Answer, Given, KafkaClient, Read};
+use crate::client::{ConsumedRecord, Delivery, InputRecord, KafkaClient};
 
 pub(crate) const TOPIC: &str = "orders";
 pub(crate) const PARTITIONS: u32 = 2;
@@ -17,11 +17,11 @@ pub(crate) const PARTITIONS: u32 = 2;
 const BROKERS: &str = "HEADWATER_KAFKA_BROKERS";
 
 /// Returns whether all three brokers are advertised to clients.
-pub(crate) fn shows_all_brokers() -> bool {
-    std::env::var(BROKERS).is_ok_and(|known| known == "all")
+pub(crate) fn advertises_all_brokers() -> bool {
+    std::env::var(BROKERS).is_ok_and(|mode| mode == "all")
 }
 
-pub(crate) struct Stage {
+pub(crate) struct Fixture {
     pub(crate) broker: Broker,
     /// The other brokers of the cluster, and the directory with their secret.
     others: Option<(Vec<Broker>, TempDir)>,
@@ -30,37 +30,37 @@ pub(crate) struct Stage {
     pub(crate) client: Client,
 }
 
-impl Stage {
-    pub(crate) async fn new() -> Stage {
+impl Fixture {
+    pub(crate) async fn new() -> Fixture {
         let port = free_port();
         let listen = |port: u16| format!("listen.kafka=127.0.0.1:{port}");
-        let Ok(known) = std::env::var(BROKERS) else {
-            return Stage::alone(port, vec![listen(port)]).await;
+        let Ok(mode) = std::env::var(BROKERS) else {
+            return Fixture::single_broker(port, vec![listen(port)]).await;
         };
         let ports = [port, free_port(), free_port()];
         let options = |port| BrokerOptions {
-            settings: vec![listen(port), format!("listen.kafka_brokers={known}")],
+            settings: vec![listen(port), format!("listen.kafka_brokers={mode}")],
             ..Default::default()
         };
         let (mut brokers, secret) = start_cluster(ports.map(options));
         let broker = brokers.remove(0);
-        Stage::with_topic(broker, Some((brokers, secret)), port).await
+        Fixture::with_topic(broker, Some((brokers, secret)), port).await
     }
 
     /// Starts a single broker with custom settings. Clients connect to `port`.
-    pub(crate) async fn alone(port: u16, settings: Vec<String>) -> Stage {
+    pub(crate) async fn single_broker(port: u16, settings: Vec<String>) -> Fixture {
         let broker = Broker::start_with(BrokerOptions {
             settings,
             ..Default::default()
         });
-        Stage::with_topic(broker, None, port).await
+        Fixture::with_topic(broker, None, port).await
     }
 
     async fn with_topic(
         broker: Broker,
         others: Option<(Vec<Broker>, TempDir)>,
         port: u16,
-    ) -> Stage {
+    ) -> Fixture {
         let client = broker.client().await;
         let config = TopicConfig {
             message_bytes_max: Some(2 << 20),
@@ -69,7 +69,7 @@ impl Stage {
         let admin = client.admin();
         let created = admin.create_topic(TOPIC, PARTITIONS, config, false);
         created.await.unwrap();
-        Stage {
+        Fixture {
             broker,
             others,
             bootstrap: format!("127.0.0.1:{port}"),
@@ -88,69 +88,73 @@ impl Stage {
         &self,
         client: &KafkaClient,
         codec: &str,
-        given: &[Given],
-    ) -> Vec<Read> {
+        input: &[InputRecord],
+    ) -> Vec<ConsumedRecord> {
         let mut step = client.start(&self.bootstrap, &["produce", TOPIC, codec]);
-        step.give(given);
-        self.stored(given, step.finish().await).await
+        step.send(input);
+        self.assert_stored(input, step.finish().await).await
     }
 
     /// Asserts that every record is stored at its acknowledged offset, and returns the records.
-    pub(crate) async fn stored(&self, given: &[Given], answers: Vec<Answer>) -> Vec<Read> {
+    pub(crate) async fn assert_stored(
+        &self,
+        input: &[InputRecord],
+        responses: Vec<Delivery>,
+    ) -> Vec<ConsumedRecord> {
         let mut all: BTreeMap<_, _> = self
             .read_all()
             .await
             .into_iter()
             .map(|record| ((record.partition, record.offset), record))
             .collect();
-        let mut places = BTreeMap::new();
-        for answer in answers {
-            match answer {
-                Answer::Refused { key, error } => panic!("{key} is refused: {error}"),
-                Answer::Stored {
+        let mut positions = BTreeMap::new();
+        for response in responses {
+            match response {
+                Delivery::Refused { key, error } => panic!("{key} is refused: {error}"),
+                Delivery::Stored {
                     key,
                     partition,
                     offset,
                 } => {
-                    let other = places.insert(key, (partition, offset));
+                    let other = positions.insert(key, (partition, offset));
                     assert_eq!(other, None, "one response per record");
                 }
             }
         }
-        let stored = given.iter().map(|given| {
-            let place = places.get(&given.key);
-            let place = place.unwrap_or_else(|| panic!("{} has no response", given.key));
-            let Some(read) = all.remove(place) else {
-                panic!("{} is lost, or shares {place:?}", given.key);
+        let stored = input.iter().map(|input| {
+            let position = positions.get(&input.key);
+            let position = position.unwrap_or_else(|| panic!("{} has no response", input.key));
+            let Some(read) = all.remove(position) else {
+                panic!("{} is lost, or shares {position:?}", input.key);
             };
-            let expected = Read {
-                partition: given.partition,
+            let expected = ConsumedRecord {
+                partition: input.partition,
                 offset: read.offset,
-                timestamp: given.timestamp.unwrap_or(read.timestamp),
-                key: given.key.clone(),
-                value: given.value.clone(),
-                headers: given.headers.clone(),
+                timestamp: input.timestamp.unwrap_or(read.timestamp),
+                key: input.key.clone(),
+                value: input.value.clone(),
+                headers: input.headers.clone(),
             };
-            assert!(read == expected, "{} is not as it was sent", given.key);
+            assert!(read == expected, "{} is not as it was sent", input.key);
             read
         });
         stored.collect()
     }
 
     /// Reads all records of the topic with Headwater's own client.
-    pub(crate) async fn read_all(&self) -> Vec<Read> {
+    pub(crate) async fn read_all(&self) -> Vec<ConsumedRecord> {
         let all = read_all(&self.client, TOPIC).await;
-        all.into_iter().map(as_read).collect()
+        all.into_iter().map(to_consumed).collect()
     }
 }
 
-fn as_read(record: ConsumerRecord) -> Read {
+fn to_consumed(record: ConsumerRecord) -> ConsumedRecord {
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();
     let headers = record.headers.iter().map(|header| {
         let value = header.value.as_deref().expect("all have values");
         (header.name.clone(), text(value))
     });
-    Read {
+    ConsumedRecord {
         partition: record.partition,
         offset: record.offset,
         timestamp: record.timestamp_ms,
@@ -161,7 +165,7 @@ fn as_read(record: ConsumerRecord) -> Read {
 }
 
 /// Sorts by partition and offset, because clients interleave partitions differently.
-pub(crate) fn sorted(mut records: Vec<Read>) -> Vec<Read> {
+pub(crate) fn sorted(mut records: Vec<ConsumedRecord>) -> Vec<ConsumedRecord> {
     records.sort_by_key(|record| (record.partition, record.offset));
     records
 }

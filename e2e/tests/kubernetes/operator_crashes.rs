@@ -10,31 +10,35 @@ use rand::{Rng, SeedableRng};
 
 /// The way in which the operator is stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum End {
+enum Disruption {
     /// Its pod is deleted with no grace period.
     Deleted,
     /// It loses its Lease and stops immediately, leaving its work unfinished.
     Deposed,
 }
 
-const ENDS: [End; 3] = [End::Deposed, End::Deleted, End::Deleted];
+const DISRUPTIONS: [Disruption; 3] = [
+    Disruption::Deposed,
+    Disruption::Deleted,
+    Disruption::Deleted,
+];
 const TOPICS: u32 = 20;
 /// Stretches the work beyond the 2 s that an operator takes to notice the loss of its Lease.
 const PAUSE_DEPOSED: Duration = Duration::from_millis(130);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn an_operator_that_ends_in_the_middle_of_its_work_is_followed_by_one_that_finishes_it() {
+async fn a_new_operator_finishes_the_work_of_an_interrupted_one() {
     let kube = Kubernetes::start().await;
     let mut rng = StdRng::seed_from_u64(seed());
     kube.shared().await;
     let restarts = kube.operator_restarts().await;
-    for (round, end) in ENDS.into_iter().enumerate() {
+    for (round, disruption) in DISRUPTIONS.into_iter().enumerate() {
         let start = Instant::now();
         let spec = format!("{{clusterRef: {{name: {SHARED}}}, partitions: 2}}");
         let name = |number: u32| format!("ended-{round}-{number}");
         let new = format!("ended-{round}");
-        if end == End::Deposed {
+        if disruption == Disruption::Deposed {
             kube.depose_operator().await;
         }
         for number in 0..TOPICS {
@@ -44,11 +48,11 @@ async fn an_operator_that_ends_in_the_middle_of_its_work_is_followed_by_one_that
                 let disk = "{storage: {size: 1Gi}}";
                 kube.apply(NAMESPACE, &cluster(&new, disk)).await.unwrap();
             }
-            if end == End::Deposed {
+            if disruption == Disruption::Deposed {
                 tokio::time::sleep(PAUSE_DEPOSED).await;
             }
         }
-        if end == End::Deleted {
+        if disruption == Disruption::Deleted {
             tokio::time::sleep(Duration::from_millis(rng.random_range(0..200))).await;
             kube.kill_operator().await;
         }
@@ -61,8 +65,10 @@ async fn an_operator_that_ends_in_the_middle_of_its_work_is_followed_by_one_that
         let formed = (&secret["clusterId"], secret["formed"].as_str());
         assert_eq!(formed, (&id, "true"));
         let took = start.elapsed();
-        eprintln!("operator {end:?} among {TOPICS} Topics and a Cluster: all ready after {took:?}");
-        if end == End::Deposed {
+        eprintln!(
+            "operator {disruption:?} among {TOPICS} Topics and a Cluster: all ready after {took:?}"
+        );
+        if disruption == Disruption::Deposed {
             assert_eq!(
                 kube.operator_restarts().await,
                 restarts,
@@ -71,15 +77,15 @@ async fn an_operator_that_ends_in_the_middle_of_its_work_is_followed_by_one_that
         }
         kube.discard_cluster(&new).await;
     }
-    each_topic_is_there_once(&kube).await;
+    assert_each_topic_exists_once(&kube).await;
 }
 
-async fn each_topic_is_there_once(kube: &Kubernetes) {
+async fn assert_each_topic_exists_once(kube: &Kubernetes) {
     let forward = kube.forward(SHARED).await;
     let admin = forward.client().await.admin();
     let mut topics = admin.list_topics(Some(NAMESPACE)).await.unwrap();
     topics.retain(|topic| topic.name.contains("/ended-"));
-    assert_eq!(topics.len(), ENDS.len() * TOPICS as usize);
+    assert_eq!(topics.len(), DISRUPTIONS.len() * TOPICS as usize);
     for found in topics {
         assert_eq!(found.partitions, 2, "{}", found.name);
         let (_, name) = found.name.split_once('/').unwrap();

@@ -11,9 +11,9 @@ use serde_json::json;
 
 const PARTITIONS: usize = 6;
 /// The documented time to readiness on an idle machine.
-const PROMISED: Duration = Duration::from_secs(60);
+const READY_TARGET: Duration = Duration::from_secs(60);
 /// The limit that the test enforces, to allow for a busy machine.
-const SANE: Duration = Duration::from_secs(180);
+const READY_LIMIT: Duration = Duration::from_secs(180);
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes, `cargo xtask image` and grpcurl"]
@@ -22,11 +22,14 @@ async fn a_day_of_flights_goes_in_and_comes_back_through_one_forwarded_port() {
     let kube = Kubernetes::start().await;
     let took = ready_together(&kube).await;
     eprintln!("Cluster and Topic of {PARTITIONS} partitions: Ready {took:?} after apply");
-    assert!(took < SANE, "{PROMISED:?} are promised on a quiet machine");
+    assert!(
+        took < READY_LIMIT,
+        "{READY_TARGET:?} are promised on a quiet machine"
+    );
 
     kubectl_shows_them();
     kubectl_waits_for_them();
-    kubectl_scale_keeps_to_the_limit(&kube).await;
+    kubectl_scale_enforces_the_limit(&kube).await;
 
     let forward = kube.kubectl_forward("demo", 7650).await;
     let day = std::fs::read_to_string(sample_day()).unwrap();
@@ -41,7 +44,7 @@ async fn a_day_of_flights_goes_in_and_comes_back_through_one_forwarded_port() {
     );
     produce_one_by_grpcurl(&forward);
     let read = run(&forward, &["consume", "flights", "-o", "ndjson"]);
-    same_but_for_one(&day, &read);
+    assert_file_plus_extra(&day, &read);
     drop(forward);
 
     let tested = kube.helm_test("demo");
@@ -78,13 +81,13 @@ async fn ready_together(kube: &Kubernetes) -> Duration {
 }
 
 fn kubectl_shows_them() {
-    let of = |words: &str| {
+    let output_of = |words: &str| {
         let mut words: Vec<&str> = words.split(' ').collect();
         words.extend(["-n", NAMESPACE]);
         kubectl(&words).text()
     };
     let shows = |words: &str, parts: &[&str]| {
-        let text = of(words);
+        let text = output_of(words);
         for part in parts {
             assert!(text.contains(part), "kubectl {words} lacks {part}:\n{text}");
         }
@@ -162,7 +165,7 @@ fn kubectl_waits_for_them() {
     kubectl(&[&wait[..], &both[..]].concat()).text();
 }
 
-async fn kubectl_scale_keeps_to_the_limit(kube: &Kubernetes) {
+async fn kubectl_scale_enforces_the_limit(kube: &Kubernetes) {
     let scale = [
         "scale",
         "-n",
@@ -170,8 +173,11 @@ async fn kubectl_scale_keeps_to_the_limit(kube: &Kubernetes) {
         "clusters.headwater.dev/demo",
         "--replicas=101",
     ];
-    let refusal = kubectl(&scale).refusal();
-    assert!(refusal.contains("less than or equal to 100"), "{refusal}");
+    let rejection = kubectl(&scale).rejection();
+    assert!(
+        rejection.contains("less than or equal to 100"),
+        "{rejection}"
+    );
     let demo: Cluster = kube.get(NAMESPACE, "demo").await;
     assert_eq!(demo.spec.replicas, 1);
     // Scaling to the current size succeeds, so the subresource works.
@@ -186,10 +192,11 @@ async fn kubectl_scale_keeps_to_the_limit(kube: &Kubernetes) {
 }
 
 /// A record value in base64, as gRPC JSON carries it, and as the CLI shows it.
-const ONE: (&str, &str) = ("b25lIG1vcmU=", "one more");
+const EXTRA_VALUE: (&str, &str) = ("b25lIG1vcmU=", "one more");
 
 fn produce_one_by_grpcurl(forward: &Forward) {
-    let request = json!({"topic": "flights", "partition": 0, "records": [{"value": ONE.0}]});
+    let request =
+        json!({"topic": "flights", "partition": 0, "records": [{"value": EXTRA_VALUE.0}]});
     let output = Command::new("grpcurl")
         .args(["-plaintext", "-max-time", "30", "-d", &request.to_string()])
         .args([&forward.endpoint(), "headwater.v1.ProducerService/Produce"])
@@ -199,12 +206,12 @@ fn produce_one_by_grpcurl(forward: &Forward) {
 }
 
 /// Asserts that every line of the file was read back unchanged, plus the one extra record.
-fn same_but_for_one(file: &str, read: &str) {
+fn assert_file_plus_extra(file: &str, read: &str) {
     let mut expected: Vec<&str> = file.lines().collect();
     let mut found: Vec<&str> = read.lines().collect();
     expected.sort_unstable();
     found.sort_unstable();
-    let one = found.iter().position(|line| line.contains(ONE.1));
+    let one = found.iter().position(|line| line.contains(EXTRA_VALUE.1));
     found.remove(one.expect("the record of grpcurl was read"));
     assert_eq!(found.len(), expected.len(), "records read");
     let different = found.iter().zip(&expected).find(|(a, b)| a != b);
@@ -213,17 +220,17 @@ fn same_but_for_one(file: &str, read: &str) {
 
 fn run(forward: &Forward, arguments: &[&str]) -> String {
     let output = headwater_e2e::headwater(&forward.endpoint(), arguments);
-    let talk = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(
         output.status.success(),
-        "headwater {arguments:?} has failed: {talk}"
+        "headwater {arguments:?} has failed: {stderr}"
     );
     String::from_utf8(output.stdout).unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
-async fn what_the_chart_says_after_an_installation_is_about_this_very_one() {
+async fn chart_notes_refer_to_the_installed_release() {
     let kube = Kubernetes::start().await;
     let notes = helm(&["get", "notes", "headwater", "-n", NAMESPACE]).text();
     for part in [
@@ -233,6 +240,6 @@ async fn what_the_chart_says_after_an_installation_is_about_this_very_one() {
     ] {
         assert!(notes.contains(part), "the notes lack {part}:\n{notes}");
     }
-    let refusal = kube.upgrade(&["--set", "logLevel=verbose"]).refusal();
-    assert!(refusal.contains("logLevel"), "{refusal}");
+    let rejection = kube.upgrade(&["--set", "logLevel=verbose"]).rejection();
+    assert!(rejection.contains("logLevel"), "{rejection}");
 }

@@ -43,7 +43,7 @@ fn produce(kafka: &mut TcpStream, base_sequence: i32) -> i16 {
 
 #[test]
 #[ignore = "needs three broker processes, and is slow"]
-fn a_batch_after_a_refused_one_is_retryable_when_the_obstacle_has_ended() {
+fn batch_after_a_rejected_one_is_retriable_once_the_cause_is_gone() {
     let (mut brokers, _secret) = start(3, &[]);
     let address = format!("127.0.0.1:{}", free_port());
     brokers[0].stop();
