@@ -7,28 +7,28 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use serde_json::Value;
 
-use crate::figures::{Figure, Sample};
+use crate::metrics::{Metric, Sample};
 use crate::process::{SERVER_CPU, Usage, on_load_cpu, output, usage};
-use crate::progress::say;
-use crate::rounds::{Outcome, Rounds, caught};
-use crate::systems::{Bulk, Class, Paced, Records, System, Told, Who};
+use crate::progress::log_progress;
+use crate::rounds::{Outcome, Rounds, catch_panic};
+use crate::systems::{Bulk, Class, LoadReport, Paced, Records, System, SystemKind};
 use crate::tools::Tools;
 use crate::work::{BULK, Floor, Work};
 
 /// Returns the factor by which a system's load is reduced. The cost per record does not depend on
 /// the count, and a full run would take minutes on NATS, which has no batches and syncs each
 /// message separately.
-fn share(who: Who, class: Class, work: Work) -> u64 {
-    match (who, class, work) {
+fn load_divisor(kind: SystemKind, class: Class, work: Work) -> u64 {
+    match (kind, class, work) {
         (_, _, Work::Paced(_)) => 1,
-        (Who::Nats, Class::Fsynced, _) => 20,
-        (Who::Nats, Class::Unsynced, Work::Bulk(_) | Work::Drain(_)) => 4,
+        (SystemKind::Nats, Class::Fsynced, _) => 20,
+        (SystemKind::Nats, Class::Unsynced, Work::Bulk(_) | Work::Drain(_)) => 4,
         _ => 1,
     }
 }
 
 /// Time for servers to become idle before their memory is measured.
-const REST: Duration = Duration::from_secs(3);
+const SETTLE_TIME: Duration = Duration::from_secs(3);
 
 /// Number of consecutive measurements of a floor.
 const FLOOR_TRIES: usize = 3;
@@ -65,7 +65,7 @@ pub(crate) struct Bench {
 
 /// A server that is reused for the whole benchmark, unless it fails.
 struct Server {
-    who: Who,
+    kind: SystemKind,
     /// The durability classes that this server supports.
     classes: &'static [Class],
     /// `None` after a failure, until the server is needed again.
@@ -76,9 +76,9 @@ struct Server {
 }
 
 impl Server {
-    fn new(who: Who, classes: &'static [Class]) -> Server {
+    fn new(kind: SystemKind, classes: &'static [Class]) -> Server {
         Server {
-            who,
+            kind,
             classes,
             system: None,
             is_warm: false,
@@ -92,7 +92,7 @@ impl Server {
             Some(system) => system,
             None => {
                 self.is_warm = false;
-                self.who.start(tools, self.classes[0])?
+                self.kind.start(tools, self.classes[0])?
             }
         };
         Ok(&mut **self.system.insert(system))
@@ -106,24 +106,24 @@ impl Bench {
             effort,
             floors,
             servers: vec![
-                Server::new(Who::Headwater, &[Class::Unsynced, Class::Fsynced]),
-                Server::new(Who::Kafka, &[Class::Unsynced, Class::Fsynced]),
-                Server::new(Who::Nats, &[Class::Unsynced]),
-                Server::new(Who::Nats, &[Class::Fsynced]),
-                Server::new(Who::Headwater, &[Class::Replicated]),
-                Server::new(Who::Kafka, &[Class::Replicated]),
+                Server::new(SystemKind::Headwater, &[Class::Unsynced, Class::Fsynced]),
+                Server::new(SystemKind::Kafka, &[Class::Unsynced, Class::Fsynced]),
+                Server::new(SystemKind::Nats, &[Class::Unsynced]),
+                Server::new(SystemKind::Nats, &[Class::Fsynced]),
+                Server::new(SystemKind::Headwater, &[Class::Replicated]),
+                Server::new(SystemKind::Kafka, &[Class::Replicated]),
             ],
             topics: 0,
             tools: Tools::fetch()?,
         };
         // Clusters start on demand, so that they do not disturb other measurements.
-        let alone = |server: &&mut Server| server.classes != [Class::Replicated];
-        for server in bench.servers.iter_mut().filter(alone) {
-            if let Err(error) = caught(|| server.started(&bench.tools).map(drop)) {
-                say(format_args!("{:?} failed to start: {error:#}", server.who));
+        let is_single_node = |server: &&mut Server| server.classes != [Class::Replicated];
+        for server in bench.servers.iter_mut().filter(is_single_node) {
+            if let Err(error) = catch_panic(|| server.started(&bench.tools).map(drop)) {
+                log_progress(format_args!("{:?} failed to start: {error:#}", server.kind));
             }
         }
-        std::thread::sleep(REST);
+        std::thread::sleep(SETTLE_TIME);
         for server in &mut bench.servers {
             if let Some(system) = &server.system {
                 server.idle_mib = Some(usage(&system.pids())?.resident_mib);
@@ -134,38 +134,38 @@ impl Bench {
 
     /// Returns a running, warmed-up system. A JVM needs gigabytes of traffic to JIT-compile its hot
     /// paths, the others need one run, and a server that syncs each message needs none.
-    fn warm(&mut self, who: Who, class: Class) -> Result<&mut dyn System> {
-        let runs = match (who, class) {
-            (Who::Nats, Class::Fsynced) => 0,
-            (Who::Kafka, _) => self.effort.jvm_warm_up_runs,
+    fn warm(&mut self, kind: SystemKind, class: Class) -> Result<&mut dyn System> {
+        let runs = match (kind, class) {
+            (SystemKind::Nats, Class::Fsynced) => 0,
+            (SystemKind::Kafka, _) => self.effort.jvm_warm_up_runs,
             _ => 1,
         };
-        self.started(who, class)?;
-        if !std::mem::replace(&mut self.server(who, class).is_warm, true) {
+        self.started(kind, class)?;
+        if !std::mem::replace(&mut self.server(kind, class).is_warm, true) {
             let work = self.scaled(Work::Drain(WARM_UP));
             for run in 1..=runs {
-                say(format_args!("warming {who:?}, run {run} of {runs}"));
-                let topic = self.topic();
+                log_progress(format_args!("warming {kind:?}, run {run} of {runs}"));
+                let topic = self.next_topic();
                 let warm_up = match class {
                     Class::Replicated => class,
                     _ => Class::Unsynced,
                 };
-                measure(self.started(who, class)?, &topic, warm_up, work)?;
+                measure(self.started(kind, class)?, &topic, warm_up, work)?;
             }
         }
-        self.started(who, class)
+        self.started(kind, class)
     }
 
     /// Returns the system, starting it if necessary.
-    pub(crate) fn started(&mut self, who: Who, class: Class) -> Result<&mut dyn System> {
-        server(&mut self.servers, who, class).started(&self.tools)
+    pub(crate) fn started(&mut self, kind: SystemKind, class: Class) -> Result<&mut dyn System> {
+        server(&mut self.servers, kind, class).started(&self.tools)
     }
 
-    fn server(&mut self, who: Who, class: Class) -> &mut Server {
-        server(&mut self.servers, who, class)
+    fn server(&mut self, kind: SystemKind, class: Class) -> &mut Server {
+        server(&mut self.servers, kind, class)
     }
 
-    fn topic(&mut self) -> String {
+    fn next_topic(&mut self) -> String {
         self.topics += 1;
         format!("compare-{}", self.topics)
     }
@@ -178,14 +178,14 @@ impl Bench {
         floors: &[Floor],
         rounds: &mut Rounds,
     ) {
-        let subjects: Vec<(Who, Class)> = classes
+        let subjects: Vec<(SystemKind, Class)> = classes
             .iter()
-            .flat_map(|class| class.systems().iter().map(|who| (*who, *class)))
+            .flat_map(|class| class.systems().iter().map(|kind| (*kind, *class)))
             .collect();
-        for (who, class) in &subjects {
-            if let Err(error) = caught(|| self.warm(*who, *class).map(drop)) {
-                say(format_args!("{who:?} failed to warm up: {error:#}"));
-                self.server(*who, *class).system = None;
+        for (kind, class) in &subjects {
+            if let Err(error) = catch_panic(|| self.warm(*kind, *class).map(drop)) {
+                log_progress(format_args!("{kind:?} failed to warm up: {error:#}"));
+                self.server(*kind, *class).system = None;
             }
         }
         let floors = match self.floors {
@@ -193,10 +193,12 @@ impl Bench {
             None => &[],
         };
         while rounds.next() {
-            for (who, class) in &subjects {
-                let (who, class) = (*who, *class);
-                let work = fewer(self.scaled(work), share(who, class, work));
-                self.attempt(rounds, who, class, |bench| bench.measure(who, class, work));
+            for (kind, class) in &subjects {
+                let (kind, class) = (*kind, *class);
+                let work = scale_down(self.scaled(work), load_divisor(kind, class, work));
+                self.attempt(rounds, kind, class, |bench| {
+                    bench.measure(kind, class, work)
+                });
             }
             for floor in floors {
                 rounds.measure(floor.name, || {
@@ -210,19 +212,19 @@ impl Bench {
     pub(crate) fn attempt(
         &mut self,
         rounds: &mut Rounds,
-        who: Who,
+        kind: SystemKind,
         class: Class,
         work: impl FnOnce(&mut Bench) -> Outcome,
     ) {
-        if !rounds.measure(who.subject(class), || work(self)) {
-            self.server(who, class).system = None;
+        if !rounds.measure(kind.subject(class), || work(self)) {
+            self.server(kind, class).system = None;
         }
     }
 
     /// Measures one run on a new topic.
-    pub(crate) fn measure(&mut self, who: Who, class: Class, work: Work) -> Outcome {
-        let topic = self.topic();
-        measure(self.warm(who, class)?, &topic, class, work)
+    pub(crate) fn measure(&mut self, kind: SystemKind, class: Class, work: Work) -> Outcome {
+        let topic = self.next_topic();
+        measure(self.warm(kind, class)?, &topic, class, work)
     }
 
     /// Returns the best of several consecutive runs. A floor represents the machine's best case,
@@ -230,7 +232,7 @@ impl Bench {
     fn floor(&self, floor: &Floor) -> Result<Sample> {
         let tries = (0..FLOOR_TRIES).map(|_| self.floor_once(floor));
         let tries: Vec<Sample> = tries.collect::<Result<_>>()?;
-        let rate = |sample: &Sample| sample[&Figure::RecordsPerSecond];
+        let rate = |sample: &Sample| sample[&Metric::RecordsPerSecond];
         let best = tries.into_iter().max_by(|a, b| rate(a).total_cmp(&rate(b)));
         best.context("no floor was measured")
     }
@@ -245,28 +247,28 @@ impl Bench {
         let number = |name: &str| report[name].as_f64();
         let required = |name: &str| number(name).with_context(|| format!("no {name} in a report"));
         let mut sample = Sample::from([
-            (Figure::RecordsPerSecond, required("records_per_second")?),
-            (Figure::MibPerSecond, required("mib_per_second")?),
+            (Metric::RecordsPerSecond, required("records_per_second")?),
+            (Metric::MibPerSecond, required("mib_per_second")?),
             (
-                Figure::CpuUsPerRecord,
+                Metric::CpuUsPerRecord,
                 required("server_cpu_seconds")? * 1e6 / required("records")?,
             ),
             (
-                Figure::ResidentMib,
+                Metric::ResidentMib,
                 required("server_resident_bytes")? / f64::from(1 << 20),
             ),
         ]);
-        let latencies = [(Figure::P50Us, "p50_us"), (Figure::P99Us, "p99_us")];
+        let latencies = [(Metric::P50Us, "p50_us"), (Metric::P99Us, "p99_us")];
         sample.extend(
             latencies
                 .into_iter()
-                .filter_map(|(figure, name)| Some((figure, number(name)?))),
+                .filter_map(|(metric, name)| Some((metric, number(name)?))),
         );
         Ok(sample)
     }
 
     pub(crate) fn scaled(&self, work: Work) -> Work {
-        fewer(work, self.effort.divisor)
+        scale_down(work, self.effort.divisor)
     }
 
     /// Scales a count by the effort's divisor.
@@ -287,16 +289,16 @@ impl Bench {
     }
 
     /// Returns a server's resident memory before any load.
-    pub(crate) fn idle_mib(&mut self, who: Who) -> Result<f64> {
-        let server = self.server(who, Class::Unsynced);
+    pub(crate) fn idle_mib(&mut self, kind: SystemKind) -> Result<f64> {
+        let server = self.server(kind, Class::Unsynced);
         server.idle_mib.context("it did not start")
     }
 }
 
 /// Returns a system's server for a class.
-fn server(servers: &mut [Server], who: Who, class: Class) -> &mut Server {
-    let of = |server: &&mut Server| server.who == who && server.classes.contains(&class);
-    let found = servers.iter_mut().find(of);
+fn server(servers: &mut [Server], kind: SystemKind, class: Class) -> &mut Server {
+    let is_match = |server: &&mut Server| server.kind == kind && server.classes.contains(&class);
+    let found = servers.iter_mut().find(is_match);
     found.expect("every system has a server for each class")
 }
 
@@ -307,7 +309,7 @@ fn measure(system: &mut dyn System, topic: &str, class: Class, work: Work) -> Ou
         system.bulk(topic, &bulk)?;
     }
     let before = usage(&system.pids())?;
-    let told = match work {
+    let report = match work {
         Work::Bulk(bulk) => system.bulk(topic, &bulk)?,
         Work::Drain(bulk) => system.drain(topic, bulk.records)?,
         Work::OneAtATime(records) => system.one_at_a_time(topic, records)?,
@@ -315,11 +317,11 @@ fn measure(system: &mut dyn System, topic: &str, class: Class, work: Work) -> Ou
     };
     let after = usage(&system.pids())?;
     let verified = system.verify_and_delete(topic, work.stored())?;
-    Ok((sample(work, &told, before, after), verified))
+    Ok((sample(work, &report, before, after), verified))
 }
 
 /// Scales the work down by `divisor`.
-fn fewer(work: Work, divisor: u64) -> Work {
+fn scale_down(work: Work, divisor: u64) -> Work {
     let records = |records: Records| Records {
         count: (records.count / divisor).max(1),
         ..records
@@ -345,33 +347,36 @@ fn fewer(work: Work, divisor: u64) -> Work {
 }
 
 /// Computes the metrics of a run from the load generator's timings and the kernel's resource usage.
-fn sample(work: Work, told: &Told, before: Usage, after: Usage) -> Sample {
+fn sample(work: Work, report: &LoadReport, before: Usage, after: Usage) -> Sample {
     let stored = work.stored();
     let cpu_seconds = after.cpu_seconds - before.cpu_seconds;
     let mib = |records: u64| (records * stored.bytes) as f64 / f64::from(1 << 20);
     let mut sample = Sample::from([
-        (Figure::RecordsPerSecond, told.records as f64 / told.seconds),
-        (Figure::MibPerSecond, mib(told.records) / told.seconds),
         (
-            Figure::CpuUsPerRecord,
+            Metric::RecordsPerSecond,
+            report.records as f64 / report.seconds,
+        ),
+        (Metric::MibPerSecond, mib(report.records) / report.seconds),
+        (
+            Metric::CpuUsPerRecord,
             cpu_seconds * 1e6 / stored.count as f64,
         ),
-        (Figure::ResidentMib, after.resident_mib),
-        (Figure::ProportionalMib, after.proportional_mib),
+        (Metric::ResidentMib, after.resident_mib),
+        (Metric::ProportionalMib, after.proportional_mib),
     ]);
     if 0 < work.readers() {
         let delivered = mib(stored.count * work.readers());
-        sample.insert(Figure::CpuMsPerMibDelivered, cpu_seconds * 1e3 / delivered);
+        sample.insert(Metric::CpuMsPerMibDelivered, cpu_seconds * 1e3 / delivered);
     }
     let latencies = [
-        (Figure::P50Us, told.p50_us),
-        (Figure::P99Us, told.p99_us),
-        (Figure::P999Us, told.p999_us),
+        (Metric::P50Us, report.p50_us),
+        (Metric::P99Us, report.p99_us),
+        (Metric::P999Us, report.p999_us),
     ];
     sample.extend(
         latencies
             .into_iter()
-            .filter_map(|(figure, value)| Some((figure, value?))),
+            .filter_map(|(metric, value)| Some((metric, value?))),
     );
     sample
 }

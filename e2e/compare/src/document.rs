@@ -8,9 +8,9 @@ use std::time::Duration;
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 
-use crate::figures::{Figure, Row, Spread};
+use crate::metrics::{Metric, Row, Spread};
 use crate::plot;
-use crate::scenario::{Aim, Scenario};
+use crate::scenario::{Scenario, Target};
 use crate::scenarios;
 use crate::tools::{KAFKA_VERSION, NATS_SERVER_VERSION};
 
@@ -23,12 +23,12 @@ const LINE_COLUMNS: usize = 116;
 /// All results, by scenario id. Scenarios that are not rerun keep their previous results.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Results {
-    scenarios: BTreeMap<String, Measured>,
+    scenarios: BTreeMap<String, ScenarioResult>,
 }
 
 /// One scenario's rows, and the conditions under which they were measured.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Measured {
+pub(crate) struct ScenarioResult {
     runs: usize,
     /// Total duration of all runs.
     #[serde(default)]
@@ -37,12 +37,12 @@ pub(crate) struct Measured {
     pub(crate) rows: Vec<Row>,
     /// Derived from the rows when the file is written, for its readers.
     #[serde(default, skip_deserializing)]
-    aims: Vec<Verdict>,
+    aims: Vec<TargetResult>,
 }
 
 /// The evaluation of a target.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-struct Verdict {
+struct TargetResult {
     what: &'static str,
     aim: String,
     /// One value per run, in order: the ratio between two subjects in that run, or the metric
@@ -54,8 +54,8 @@ struct Verdict {
 
 impl Results {
     /// Reads the results from a directory. Returns empty results if there are none.
-    pub(crate) fn read(folder: &Path) -> Result<Results> {
-        let path = folder.join("benchmarks/results.json");
+    pub(crate) fn read(directory: &Path) -> Result<Results> {
+        let path = directory.join("benchmarks/results.json");
         match fs::read_to_string(&path) {
             Ok(text) => serde_json::from_str(&text)
                 .with_context(|| format!("{} is not a valid results file", path.display())),
@@ -65,7 +65,7 @@ impl Results {
 
     /// Replaces the results of a scenario.
     pub(crate) fn add(&mut self, scenario: &Scenario, runs: usize, took: Duration, rows: Vec<Row>) {
-        let measured = Measured {
+        let measured = ScenarioResult {
             runs,
             seconds: Some(took.as_secs_f64()),
             conditions: conditions(),
@@ -76,7 +76,7 @@ impl Results {
     }
 
     /// Estimates the duration of `runs` runs from the previous results.
-    pub(crate) fn expected(&self, scenario: &Scenario, runs: usize) -> Option<Duration> {
+    pub(crate) fn estimated_duration(&self, scenario: &Scenario, runs: usize) -> Option<Duration> {
         let measured = self.scenarios.get(scenario.id)?;
         let each = measured.seconds? / measured.runs as f64;
         Some(Duration::from_secs_f64(each * runs as f64))
@@ -97,50 +97,53 @@ impl Results {
     }
 
     /// Writes the JSON, the plots and the generated part of the document.
-    pub(crate) fn write(&self, folder: &Path) -> Result<()> {
-        let beside = folder.join("benchmarks");
-        fs::create_dir_all(&beside)?;
-        let json = serde_json::to_string_pretty(&self.judged())?;
-        fs::write(beside.join("results.json"), json + "\n")?;
+    pub(crate) fn write(&self, directory: &Path) -> Result<()> {
+        let data_dir = directory.join("benchmarks");
+        fs::create_dir_all(&data_dir)?;
+        let json = serde_json::to_string_pretty(&self.with_evaluated_targets())?;
+        fs::write(data_dir.join("results.json"), json + "\n")?;
         for scenario in scenarios::ALL {
             if let Some(measured) = self.scenarios.get(scenario.id) {
                 fs::write(
-                    beside.join(format!("{}.svg", scenario.id)),
+                    data_dir.join(format!("{}.svg", scenario.id)),
                     plot::draw(scenario, &measured.rows)?,
                 )?;
             }
         }
-        let path = folder.join("benchmarks.md");
+        let path = directory.join("benchmarks.md");
         let document = fs::read_to_string(&path)
             .unwrap_or_else(|_| format!("# Benchmarks\n\n{BEGIN}\n{END}\n"));
-        fs::write(path, self.put_into(&document)?)?;
+        fs::write(path, self.render_into(&document)?)?;
         Ok(())
     }
 
     /// Returns the document with its generated part replaced.
-    fn put_into(&self, document: &str) -> Result<String> {
+    fn render_into(&self, document: &str) -> Result<String> {
         let (head, rest) = document
             .split_once(BEGIN)
             .context("the document has no start marker for the results")?;
         let (_, tail) = rest
             .split_once(END)
             .context("the document has no end marker for the results")?;
-        Ok(format!("{head}{BEGIN}\n{}{END}{tail}", self.figures()))
+        Ok(format!(
+            "{head}{BEGIN}\n{}{END}{tail}",
+            self.results_table()
+        ))
     }
 
     /// Returns a copy with the targets evaluated.
-    fn judged(&self) -> Results {
+    fn with_evaluated_targets(&self) -> Results {
         let mut scenarios = self.scenarios.clone();
         for scenario in scenarios::ALL {
             if let Some(measured) = scenarios.get_mut(scenario.id) {
-                measured.aims = self.verdicts(scenario);
+                measured.aims = self.evaluate_targets(scenario);
             }
         }
         Results { scenarios }
     }
 
     /// Renders the primary metric of every scenario, and the hardware.
-    fn figures(&self) -> String {
+    fn results_table(&self) -> String {
         let mut text =
             "## Results\n\n| Scenario | Runs | Metric | Median |\n|---|---|---|---|\n".to_owned();
         let mut machines = BTreeMap::<&str, Vec<&str>>::new();
@@ -148,12 +151,12 @@ impl Results {
             let Some(measured) = self.scenarios.get(scenario.id) else {
                 continue;
             };
-            let (id, title, figure) = (scenario.id, scenario.title, scenario.columns[0]);
+            let (id, title, metric) = (scenario.id, scenario.title, scenario.columns[0]);
             let mut cells = Vec::new();
             for row in &measured.rows {
                 let subject = &row.subject;
-                if let Some(spread) = row.values(figure) {
-                    cells.push(format!("{subject}: **{}**", figure.show(spread.median)));
+                if let Some(spread) = row.values(metric) {
+                    cells.push(format!("{subject}: **{}**", metric.format(spread.median)));
                 }
                 let failures = row.failures.iter();
                 cells.extend(failures.map(|why| format!("{subject}: **failed** in {why}")));
@@ -161,7 +164,7 @@ impl Results {
             text += &format!(
                 "| [{id}: {title}](benchmarks/{id}.svg) | {} | {} | {} |\n",
                 measured.runs,
-                figure.title(),
+                metric.title(),
                 cells.join(" <br>")
             );
             machines.entry(&measured.conditions).or_default().push(id);
@@ -177,20 +180,20 @@ impl Results {
     }
 
     /// The targets of `scenarios` and whether each was met, as a table for the terminal.
-    pub(crate) fn targets(&self, scenarios: &[&Scenario]) -> String {
+    pub(crate) fn targets_table(&self, scenarios: &[&Scenario]) -> String {
         let mut text = "## Targets\n\nEach ratio compares two systems in the same run.\n\n\
                         | Comparison | Measured | Target |\n|---|---|---|\n"
             .to_owned();
         for scenario in scenarios {
-            for verdict in self.verdicts(scenario) {
-                let met = match verdict.met {
+            for target in self.evaluate_targets(scenario) {
+                let met = match target.met {
                     Some(true) => ": met",
                     Some(false) => ": **missed**",
                     None => "",
                 };
                 text += &format!(
                     "| {}, {} | {} | {}{met} |\n",
-                    scenario.id, verdict.what, verdict.measured, verdict.aim
+                    scenario.id, target.what, target.measured, target.aim
                 );
             }
         }
@@ -206,29 +209,29 @@ impl Results {
             "\n## {}: {}\n\n{}\n\n",
             scenario.id,
             scenario.title,
-            wrap(scenario.about)
+            wrap(scenario.description)
         );
-        let columns: Vec<Figure> = scenario
+        let columns: Vec<Metric> = scenario
             .columns
             .iter()
             .copied()
-            .chain([Figure::StolenPercent])
-            .filter(|figure| {
+            .chain([Metric::StolenPercent])
+            .filter(|metric| {
                 measured
                     .rows
                     .iter()
-                    .any(|row| row.values(*figure).is_some())
+                    .any(|row| row.values(*metric).is_some())
             })
             .collect();
         let titles = columns
             .iter()
-            .map(|figure| format!(" {} |", figure.title()));
+            .map(|metric| format!(" {} |", metric.title()));
         text += &format!("| |{} verified |\n", titles.collect::<String>());
         text += &format!("|---|{}---|\n", "---|".repeat(columns.len()));
         for row in &measured.rows {
-            let cells = columns.iter().map(|figure| {
-                let spread = row.values(*figure);
-                let cell = spread.map_or_else(String::new, |spread| shown(*figure, spread));
+            let cells = columns.iter().map(|metric| {
+                let spread = row.values(*metric);
+                let cell = spread.map_or_else(String::new, |spread| format_spread(*metric, spread));
                 format!(" {cell} |")
             });
             let cells: String = cells.collect();
@@ -244,36 +247,36 @@ impl Results {
         text
     }
 
-    fn verdicts(&self, scenario: &Scenario) -> Vec<Verdict> {
-        let verdict = |aim| verdict(aim, self.rows(scenario));
-        scenario.aims.iter().map(verdict).collect()
+    fn evaluate_targets(&self, scenario: &Scenario) -> Vec<TargetResult> {
+        let evaluate_target = |target| evaluate(target, self.rows(scenario));
+        scenario.targets.iter().map(evaluate_target).collect()
     }
 }
 
-fn verdict(aim: &Aim, rows: &[Row]) -> Verdict {
-    let (rounds, subjects, unit): (Vec<f64>, _, _) = match *aim {
-        Aim::Ratio { of, to, .. } => {
+fn evaluate(target: &Target, rows: &[Row]) -> TargetResult {
+    let (rounds, subjects, unit): (Vec<f64>, _, _) = match *target {
+        Target::Ratio { of, to, .. } => {
             let values = runs(rows, of).zip(runs(rows, to));
             let ratios = values.filter_map(|(of, to)| Some(of? / to?)).collect();
             (ratios, [of.0, to.0], " ×")
         }
-        Aim::AtMost { of, .. } => (runs(rows, of).flatten().collect(), [of.0, of.0], ""),
+        Target::AtMost { of, .. } => (runs(rows, of).flatten().collect(), [of.0, of.0], ""),
     };
     let median = median(&rounds);
-    let (bound, met) = match *aim {
-        Aim::Ratio { at_least, .. } => (
+    let (bound, met) = match *target {
+        Target::Ratio { at_least, .. } => (
             format!("at least {at_least} ×"),
             median.map(|ratio| at_least <= ratio),
         ),
-        Aim::AtMost { most, .. } => (
-            format!("at most {}", aim.show(most)),
+        Target::AtMost { max: most, .. } => (
+            format!("at most {}", target.format(most)),
             median.map(|value| value <= most),
         ),
     };
-    Verdict {
-        what: aim.what(),
+    TargetResult {
+        what: target.label(),
         aim: bound,
-        measured: measured(&rounds, subjects, rows, |value| aim.show(value), unit),
+        measured: format_measured(&rounds, subjects, rows, |value| target.format(value), unit),
         met,
         rounds,
     }
@@ -282,13 +285,13 @@ fn verdict(aim: &Aim, rows: &[Row]) -> Verdict {
 /// Returns a subject's metric for each run, in order, with `None` for failed runs.
 fn runs<'a>(
     rows: &'a [Row],
-    (subject, figure): (&str, Figure),
+    (subject, metric): (&str, Metric),
 ) -> impl Iterator<Item = Option<f64>> + use<'a> {
     let row = rows.iter().find(|row| row.subject == subject);
     let samples = row.map_or(&[][..], |row| &row.samples);
     samples
         .iter()
-        .map(move |sample| sample.get(&figure).copied())
+        .map(move |sample| sample.get(&metric).copied())
 }
 
 fn median(values: &[f64]) -> Option<f64> {
@@ -296,16 +299,16 @@ fn median(values: &[f64]) -> Option<f64> {
 }
 
 /// Formats the measured cell of the targets table: the values, or why there are none.
-fn measured(
+fn format_measured(
     values: &[f64],
     subjects: [&str; 2],
     rows: &[Row],
-    show: impl Fn(f64) -> String,
+    format_value: impl Fn(f64) -> String,
     unit: &str,
 ) -> String {
     let failed = |row: &Row| subjects.contains(&row.subject.as_str()) && !row.failures.is_empty();
     match Spread::of(values.to_vec()) {
-        Some(spread) => with_range(spread, show, unit),
+        Some(spread) => with_range(spread, format_value, unit),
         None if rows.iter().any(failed) => "failed".to_owned(),
         None => "not measured".to_owned(),
     }
@@ -318,17 +321,17 @@ fn verified(row: &Row) -> String {
         .failures
         .iter()
         .map(|why| format!("**failed** in {why}"));
-    let said: Vec<String> = verified.cloned().into_iter().chain(failures).collect();
-    said.join("; ")
+    let parts: Vec<String> = verified.cloned().into_iter().chain(failures).collect();
+    parts.join("; ")
 }
 
-fn shown(figure: Figure, spread: Spread) -> String {
-    with_range(spread, |value| figure.show(value), "")
+fn format_spread(metric: Metric, spread: Spread) -> String {
+    with_range(spread, |value| metric.format(value), "")
 }
 
 /// Formats the median, followed by the minimum and maximum unless they format identically.
-fn with_range(spread: Spread, show: impl Fn(f64) -> String, unit: &str) -> String {
-    let [low, middle, high] = [spread.least, spread.median, spread.most].map(show);
+fn with_range(spread: Spread, format_value: impl Fn(f64) -> String, unit: &str) -> String {
+    let [low, middle, high] = [spread.min, spread.median, spread.max].map(format_value);
     if low == high {
         return format!("{middle}{unit}");
     }
@@ -371,10 +374,10 @@ fn wrap(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figures::Sample;
+    use crate::metrics::Sample;
 
     fn row(subject: &str, values: &[f64]) -> Row {
-        let sample = |value: &f64| Sample::from([(Figure::CpuUsPerRecord, *value)]);
+        let sample = |value: &f64| Sample::from([(Metric::CpuUsPerRecord, *value)]);
         Row {
             subject: subject.to_owned(),
             verified: "count".to_owned(),
@@ -383,18 +386,18 @@ mod tests {
         }
     }
 
-    const KAFKA_TO_OURS: Aim = Aim::Ratio {
-        what: "x",
-        of: ("Kafka", Figure::CpuUsPerRecord),
-        to: ("Headwater, replicated", Figure::CpuUsPerRecord),
+    const KAFKA_TO_OURS: Target = Target::Ratio {
+        label: "x",
+        of: ("Kafka", Metric::CpuUsPerRecord),
+        to: ("Headwater, replicated", Metric::CpuUsPerRecord),
         at_least: 3.0,
     };
 
     #[test]
-    fn an_aim_is_met_missed_or_not_measured() {
+    fn a_target_is_met_missed_or_not_measured() {
         let met = |rows: &[Row]| {
-            let verdict = verdict(&KAFKA_TO_OURS, rows);
-            (verdict.measured, verdict.met)
+            let result = evaluate(&KAFKA_TO_OURS, rows);
+            (result.measured, result.met)
         };
         let ours = row("Headwater, replicated", &[1.0, 2.0, 1.0]);
         let good = row("Kafka", &[3.0, 4.0, 9.0]);
@@ -408,26 +411,29 @@ mod tests {
     }
 
     #[test]
-    fn a_ratio_is_of_the_same_run_and_leaves_out_those_that_failed() {
+    fn a_ratio_compares_the_same_run_and_omits_failed_runs() {
         let ours = row("Headwater, replicated", &[1.0, 2.0, 4.0]);
         let mut kafka = row("Kafka", &[3.0, 9.0, 8.0]);
         kafka.samples[1].clear();
         kafka.failures.push("run 2: hung".to_owned());
-        let of_two = verdict(&KAFKA_TO_OURS, &[kafka.clone(), ours.clone()]);
+        let of_two = evaluate(&KAFKA_TO_OURS, &[kafka.clone(), ours.clone()]);
         assert_eq!(of_two.rounds, [3.0, 2.0]);
         assert_eq!(verified(&kafka), "count; **failed** in run 2: hung");
 
         kafka.samples.iter_mut().for_each(Sample::clear);
-        let of_none = verdict(&KAFKA_TO_OURS, &[kafka, ours]);
+        let of_none = evaluate(&KAFKA_TO_OURS, &[kafka, ours]);
         assert_eq!((of_none.measured.as_str(), of_none.met), ("failed", None));
     }
 
     #[test]
     fn the_documentation_shows_the_committed_results() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
-        let path = folder.join("benchmarks.md");
+        let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs");
+        let path = directory.join("benchmarks.md");
         let document = fs::read_to_string(&path).unwrap();
-        let expected = Results::read(&folder).unwrap().put_into(&document).unwrap();
+        let expected = Results::read(&directory)
+            .unwrap()
+            .render_into(&document)
+            .unwrap();
         if std::env::var_os("HEADWATER_BLESS").is_some() {
             return fs::write(path, expected).unwrap();
         }
@@ -438,9 +444,9 @@ mod tests {
     }
 
     #[test]
-    fn results_are_read_as_they_were_written_and_the_rest_of_the_document_stays() {
-        let folder = tempfile::tempdir().unwrap();
-        let document = folder.path().join("benchmarks.md");
+    fn results_round_trip_and_the_rest_of_the_document_is_kept() {
+        let directory = tempfile::tempdir().unwrap();
+        let document = directory.path().join("benchmarks.md");
         fs::write(
             &document,
             format!("before\n{BEGIN}\nstale figures\n{END}\nafter\n"),
@@ -453,11 +459,14 @@ mod tests {
             row("Headwater, replicated", &[1.0, 1.0]),
         ];
         results.add(scenario, 2, Duration::from_secs(10), rows);
-        results.write(folder.path()).unwrap();
+        results.write(directory.path()).unwrap();
 
-        let again = Results::read(folder.path()).unwrap();
+        let again = Results::read(directory.path()).unwrap();
         assert_eq!(again.section(scenario), results.section(scenario));
-        assert_eq!(again.expected(scenario, 5), Some(Duration::from_secs(25)));
+        assert_eq!(
+            again.estimated_duration(scenario, 5),
+            Some(Duration::from_secs(25))
+        );
         let text = fs::read_to_string(document).unwrap();
         assert!(
             text.starts_with("before\n") && text.ends_with("\nafter\n"),
@@ -467,13 +476,13 @@ mod tests {
             text.contains("Kafka: **3.50**") && !text.contains("## Targets"),
             "{text}"
         );
-        let targets = again.targets(&[scenario]);
+        let targets = again.targets_table(&[scenario]);
         assert!(targets.contains("| 3.50 × (3.00 to 4.00) |"), "{targets}");
         assert!(!text.contains("stale figures"), "{text}");
-        let json = fs::read_to_string(folder.path().join("benchmarks/results.json")).unwrap();
+        let json = fs::read_to_string(directory.path().join("benchmarks/results.json")).unwrap();
         let json: serde_json::Value = serde_json::from_str(&json).unwrap();
-        let aim = &json["scenarios"]["S1"]["aims"][0];
-        assert_eq!(aim["measured"], "3.50 × (3.00 to 4.00)");
-        assert_eq!(aim["rounds"], serde_json::json!([3.0, 4.0]));
+        let target = &json["scenarios"]["S1"]["aims"][0];
+        assert_eq!(target["measured"], "3.50 × (3.00 to 4.00)");
+        assert_eq!(target["rounds"], serde_json::json!([3.0, 4.0]));
     }
 }

@@ -8,7 +8,7 @@
 
 mod bench;
 mod document;
-mod figures;
+mod metrics;
 mod plot;
 mod process;
 mod progress;
@@ -28,7 +28,7 @@ use clap::Parser;
 
 use bench::{Bench, Effort};
 use document::Results;
-use progress::{clock, say};
+use progress::{format_duration, log_progress};
 use scenario::Scenario;
 
 /// Benchmarks Headwater, Apache Kafka and NATS JetStream in interleaved runs.
@@ -60,14 +60,14 @@ struct Arguments {
 
 fn main() -> Result<()> {
     let arguments = Arguments::parse();
-    let wanted: Vec<&Scenario> = scenarios::ALL
+    let selected: Vec<&Scenario> = scenarios::ALL
         .iter()
         .filter(|scenario| {
             let named = |name: &String| scenario.is_named(name);
             arguments.only.is_empty() || arguments.only.iter().any(named)
         })
         .collect();
-    ensure!(!wanted.is_empty(), "no scenario matches --only");
+    ensure!(!selected.is_empty(), "no scenario matches --only");
     ensure!(0 < arguments.runs, "--runs must be at least 1");
     let effort = if arguments.quick {
         Effort {
@@ -92,11 +92,11 @@ fn main() -> Result<()> {
         }
     });
     let mut results = Results::read(&output)?;
-    announce(&wanted, effort, &results);
+    announce(&selected, effort, &results);
     let floors = arguments.floors.filter(|_| !arguments.no_floors);
     let mut bench = Bench::start(effort, floors)?;
     let mut failures = Vec::new();
-    for &scenario in &wanted {
+    for &scenario in &selected {
         let started = Instant::now();
         let rows = scenario.run(&mut bench);
         // Write after each scenario, so that an interrupted benchmark keeps its results.
@@ -110,8 +110,8 @@ fn main() -> Result<()> {
         println!("{}", results.section(scenario));
         failures.extend(results.failures(scenario));
     }
-    println!("{}", results.targets(&wanted));
-    say("done");
+    println!("{}", results.targets_table(&selected));
+    log_progress("done");
     ensure!(
         failures.is_empty(),
         "the results were written, but these measurements failed:\n{}",
@@ -121,25 +121,28 @@ fn main() -> Result<()> {
 }
 
 /// Prints the scenarios to run, and their durations as estimated from the previous results.
-fn announce(wanted: &[&Scenario], effort: Effort, results: &Results) {
-    let mut all = Duration::ZERO;
+fn announce(selected: &[&Scenario], effort: Effort, results: &Results) {
+    let mut total = Duration::ZERO;
     let mut is_known = true;
-    for scenario in wanted {
+    for scenario in selected {
         let runs = scenario.runs(effort.runs);
-        let expected = results.expected(scenario, runs);
+        let expected = results.estimated_duration(scenario, runs);
         is_known &= expected.is_some();
-        all += expected.unwrap_or_default();
+        total += expected.unwrap_or_default();
         let expected = expected.map_or_else(
             || "not measured before".to_owned(),
-            |time| format!("about {}", clock(time.as_secs())),
+            |time| format!("about {}", format_duration(time.as_secs())),
         );
         let title = scenario.title;
-        say(format_args!(
+        log_progress(format_args!(
             "{:12} {title}, {runs} x: {expected}",
             scenario.id
         ));
     }
     if is_known {
-        say(format_args!("about {} in total", clock(all.as_secs())));
+        log_progress(format_args!(
+            "about {} in total",
+            format_duration(total.as_secs())
+        ));
     }
 }

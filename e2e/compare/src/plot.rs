@@ -4,7 +4,7 @@ use anyhow::{Result, anyhow};
 use plotters::prelude::*;
 use plotters::style::text_anchor::{HPos, Pos, VPos};
 
-use crate::figures::{Figure, Row, Spread};
+use crate::metrics::{Metric, Row, Spread};
 use crate::scenario::Scenario;
 
 const WIDTH: u32 = 860;
@@ -13,42 +13,42 @@ const RIGHT: i32 = 90;
 const BAR: i32 = 16;
 const STEP: i32 = 28;
 /// Height of the title above a metric's bars.
-const HEAD: i32 = 36;
+const TITLE_HEIGHT: i32 = 36;
 
 /// A colour-blind-safe palette (Okabe and Ito) that works on white and on black.
-const OURS: RGBColor = RGBColor(0x00, 0x72, 0xb2);
+const HEADWATER: RGBColor = RGBColor(0x00, 0x72, 0xb2);
 const PEER: RGBColor = RGBColor(0xe6, 0x9f, 0x00);
 const FLOOR: RGBColor = RGBColor(0x8c, 0x95, 0x9f);
-const INK: RGBColor = RGBColor(0x1f, 0x23, 0x28);
-const FAINT: RGBColor = RGBColor(0x59, 0x63, 0x6e);
+const TEXT: RGBColor = RGBColor(0x1f, 0x23, 0x28);
+const MUTED: RGBColor = RGBColor(0x59, 0x63, 0x6e);
 
 /// Switches to light colours in dark mode. Style sheets override presentation attributes.
-const DARK: &str = "<style>@media (prefers-color-scheme: dark) { \
+const DARK_MODE_STYLE: &str = "<style>@media (prefers-color-scheme: dark) { \
     [fill=\"#1F2328\"] { fill: #f0f6fc } [stroke=\"#1F2328\"] { stroke: #f0f6fc } \
     [fill=\"#59636E\"] { fill: #9198a1 } [stroke=\"#59636E\"] { stroke: #9198a1 } \
     [fill=\"#0072B2\"] { fill: #56b4e9 } }</style>";
 
 /// Renders the chart as SVG.
 pub(crate) fn draw(scenario: &Scenario, rows: &[Row]) -> Result<String> {
-    let panels: Vec<(Figure, Vec<(&str, Spread)>)> = scenario
+    let panels: Vec<(Metric, Vec<(&str, Spread)>)> = scenario
         .columns
         .iter()
         .take(scenario.drawn)
-        .map(|figure| (*figure, bars(rows, *figure)))
+        .map(|metric| (*metric, bars(rows, *metric)))
         .filter(|(_, bars)| !bars.is_empty())
         .collect();
     let height: i32 = panels
         .iter()
-        .map(|(_, bars)| HEAD + STEP * i32::try_from(bars.len()).unwrap_or(0) + 8)
+        .map(|(_, bars)| TITLE_HEIGHT + STEP * i32::try_from(bars.len()).unwrap_or(0) + 8)
         .sum();
     let mut svg = String::new();
     {
-        let size = (WIDTH, u32::try_from(height.max(HEAD))?);
+        let size = (WIDTH, u32::try_from(height.max(TITLE_HEIGHT))?);
         let root = SVGBackend::with_string(&mut svg, size).into_drawing_area();
         let mut top = 0;
-        for (figure, bars) in &panels {
-            panel(&root, *figure, bars, top).map_err(|error| anyhow!("{error}"))?;
-            top += HEAD + STEP * i32::try_from(bars.len())? + 8;
+        for (metric, bars) in &panels {
+            panel(&root, *metric, bars, top).map_err(|error| anyhow!("{error}"))?;
+            top += TITLE_HEIGHT + STEP * i32::try_from(bars.len())? + 8;
         }
         root.present().map_err(|error| anyhow!("{error}"))?;
     }
@@ -57,14 +57,14 @@ pub(crate) fn draw(scenario: &Scenario, rows: &[Row]) -> Result<String> {
         .and_then(|at| svg[at..].find('>').map(|end| at + end + 1));
     if let Some(end) = head_end {
         let title = format!("<title>{}: {}</title>", scenario.id, scenario.title);
-        svg.insert_str(end, &format!("\n{title}\n{DARK}\n"));
+        svg.insert_str(end, &format!("\n{title}\n{DARK_MODE_STYLE}\n"));
     }
     Ok(svg)
 }
 
-fn bars(rows: &[Row], figure: Figure) -> Vec<(&str, Spread)> {
+fn bars(rows: &[Row], metric: Metric) -> Vec<(&str, Spread)> {
     rows.iter()
-        .filter_map(|row| Some((row.subject.as_str(), row.values(figure)?)))
+        .filter_map(|row| Some((row.subject.as_str(), row.values(metric)?)))
         .collect()
 }
 
@@ -72,70 +72,70 @@ type Area<'a> = DrawingArea<SVGBackend<'a>, plotters::coord::Shift>;
 
 fn panel(
     root: &Area<'_>,
-    figure: Figure,
+    metric: Metric,
     bars: &[(&str, Spread)],
     top: i32,
 ) -> Result<(), Box<dyn std::error::Error>> {
-    let font = |size: i32, colour: RGBColor, place: HPos| {
+    let font = |size: i32, colour: RGBColor, anchor: HPos| {
         ("sans-serif", size)
             .into_font()
             .color(&colour)
-            .pos(Pos::new(place, VPos::Center))
+            .pos(Pos::new(anchor, VPos::Center))
     };
     root.draw(&Text::new(
-        format!("{} ({} is better)", figure.title(), figure.better()),
-        (LEFT, top + HEAD / 2 + 2),
-        font(18, INK, HPos::Left),
+        format!("{} ({} is better)", metric.title(), metric.better()),
+        (LEFT, top + TITLE_HEIGHT / 2 + 2),
+        font(18, TEXT, HPos::Left),
     ))?;
-    let most = bars
+    let max = bars
         .iter()
-        .map(|(_, spread)| spread.most)
+        .map(|(_, spread)| spread.max)
         .fold(0.0, f64::max);
     let width = f64::from(WIDTH as i32 - LEFT - RIGHT);
-    let x = |value: f64| LEFT + (value / most.max(f64::MIN_POSITIVE) * width) as i32;
-    for (place, (subject, spread)) in bars.iter().enumerate() {
-        let middle = top + HEAD + STEP * i32::try_from(place)? + STEP / 2;
+    let x = |value: f64| LEFT + (value / max.max(f64::MIN_POSITIVE) * width) as i32;
+    for (index, (subject, spread)) in bars.iter().enumerate() {
+        let middle = top + TITLE_HEIGHT + STEP * i32::try_from(index)? + STEP / 2;
         root.draw(&Text::new(
             (*subject).to_owned(),
             (LEFT - 10, middle),
-            font(17, INK, HPos::Right),
+            font(17, TEXT, HPos::Right),
         ))?;
         let bar = [
             (LEFT, middle - BAR / 2),
             (x(spread.median).max(LEFT + 1), middle + BAR / 2),
         ];
         root.draw(&Rectangle::new(bar, colour(subject).filled()))?;
-        for whisker in whiskers(x(spread.least), x(spread.most), middle) {
-            root.draw(&PathElement::new(whisker, INK.stroke_width(1)))?;
+        for whisker in whiskers(x(spread.min), x(spread.max), middle) {
+            root.draw(&PathElement::new(whisker, TEXT.stroke_width(1)))?;
         }
         root.draw(&Text::new(
-            figure.show(spread.median),
-            (x(spread.most) + 10, middle),
-            font(16, FAINT, HPos::Left),
+            metric.format(spread.median),
+            (x(spread.max) + 10, middle),
+            font(16, MUTED, HPos::Left),
         ))?;
     }
     root.draw(&PathElement::new(
         [
-            (LEFT, top + HEAD),
-            (LEFT, top + HEAD + STEP * i32::try_from(bars.len())?),
+            (LEFT, top + TITLE_HEIGHT),
+            (LEFT, top + TITLE_HEIGHT + STEP * i32::try_from(bars.len())?),
         ],
-        FAINT.stroke_width(1),
+        MUTED.stroke_width(1),
     ))?;
     Ok(())
 }
 
 /// Returns the line segments of a whisker and its two end caps.
-fn whiskers(least: i32, most: i32, middle: i32) -> Vec<[(i32, i32); 2]> {
-    if least == most {
+fn whiskers(min: i32, max: i32, middle: i32) -> Vec<[(i32, i32); 2]> {
+    if min == max {
         return Vec::new();
     }
     let end = |x| [(x, middle - 4), (x, middle + 4)];
-    vec![[(least, middle), (most, middle)], end(least), end(most)]
+    vec![[(min, middle), (max, middle)], end(min), end(max)]
 }
 
 fn colour(subject: &str) -> RGBColor {
     if subject.starts_with("Headwater") {
-        OURS
+        HEADWATER
     } else if subject.starts_with("floor") {
         FLOOR
     } else {
@@ -146,11 +146,11 @@ fn colour(subject: &str) -> RGBColor {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::figures::Sample;
+    use crate::metrics::Sample;
     use crate::scenarios::ALL;
 
     #[test]
-    fn a_picture_has_bars_whiskers_and_both_kinds_of_ink() {
+    fn a_chart_has_bars_whiskers_and_a_dark_mode() {
         let scenario = &ALL[0];
         let sample = |value: &f64| Sample::from([(scenario.columns[0], *value)]);
         let row = |subject: &str, values: &[f64]| Row {

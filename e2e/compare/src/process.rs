@@ -15,13 +15,13 @@ use anyhow::{Context, Result, bail, ensure};
 use headwater_e2e::Process;
 use headwater_wait::Wait;
 
-use crate::progress::say;
+use crate::progress::log_progress;
 
 /// Maximum time for a server to become ready or to stop.
-const PATIENCE: Duration = Duration::from_secs(120);
+const SERVER_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Maximum time for a load or its read-back. The slowest takes a third of it.
-pub(crate) const LOAD_PATIENCE: Duration = Duration::from_secs(600);
+pub(crate) const LOAD_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Servers run on one core, and load generators on the other.
 pub(crate) const SERVER_CPU: &str = "0";
@@ -65,9 +65,13 @@ pub(crate) struct Hung {
 }
 
 impl fmt::Display for Hung {
-    fn fmt(&self, to: &mut fmt::Formatter<'_>) -> fmt::Result {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Hung { program, after } = self;
-        write!(to, "{program} did not exit within {} s", after.as_secs())
+        write!(
+            formatter,
+            "{program} did not exit within {} s",
+            after.as_secs()
+        )
     }
 }
 
@@ -75,44 +79,44 @@ impl Error for Hung {}
 
 /// Runs a load to completion and returns its stdout.
 pub(crate) fn output(command: &mut Command) -> Result<String> {
-    output_within(LOAD_PATIENCE, command)
+    output_within(LOAD_TIMEOUT, command)
 }
 
 /// Runs a command, killing it on timeout, and returns its stdout. A failed command's output goes to
 /// the terminal instead of the error, because errors appear in tables.
-pub(crate) fn output_within(patience: Duration, command: &mut Command) -> Result<String> {
+pub(crate) fn output_within(timeout: Duration, command: &mut Command) -> Result<String> {
     let program = name(command);
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + timeout;
     let mut child = command
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
         .with_context(|| format!("{program} failed to start"))?;
-    let stdout = to_the_end(child.stdout.take().context("no pipe to a program")?);
-    let stderr = to_the_end(child.stderr.take().context("no pipe to a program")?);
+    let stdout = read_in_background(child.stdout.take().context("no pipe to a program")?);
+    let stderr = read_in_background(child.stderr.take().context("no pipe to a program")?);
     // Do not wait past the deadline for a grandchild that still holds the pipes.
     let text = |pipe: Receiver<String>| {
-        let left = deadline.saturating_duration_since(Instant::now());
-        pipe.recv_timeout(left).unwrap_or_default()
+        let remaining = deadline.saturating_duration_since(Instant::now());
+        pipe.recv_timeout(remaining).unwrap_or_default()
     };
     let (stdout, stderr) = (text(stdout), text(stderr));
-    let failed = match ended(&mut child, deadline)? {
+    let failed = match status(&mut child, deadline)? {
         Some(status) if status.success() => return Ok(stdout),
         Some(status) => anyhow::anyhow!("{program} ended with {status}"),
         None => {
             child.kill()?;
             child.wait()?;
-            let after = patience;
+            let after = timeout;
             Hung { program, after }.into()
         }
     };
-    say(format_args!("{failed}: {command:?}\n{stdout}\n{stderr}"));
+    log_progress(format_args!("{failed}: {command:?}\n{stdout}\n{stderr}"));
     Err(failed)
 }
 
 /// Reads a pipe to EOF on a background thread.
-fn to_the_end(mut pipe: impl Read + Send + 'static) -> Receiver<String> {
+fn read_in_background(mut pipe: impl Read + Send + 'static) -> Receiver<String> {
     let (send, receive) = channel();
     thread::spawn(move || {
         let mut bytes = Vec::new();
@@ -125,10 +129,10 @@ fn to_the_end(mut pipe: impl Read + Send + 'static) -> Receiver<String> {
 }
 
 /// Waits for a process to exit. Returns `None` at the deadline.
-fn ended(child: &mut Child, deadline: Instant) -> Result<Option<ExitStatus>> {
+fn status(child: &mut Child, deadline: Instant) -> Result<Option<ExitStatus>> {
     let wait = Wait::up_to(deadline.saturating_duration_since(Instant::now())).every_ms(5);
-    let ended = wait.try_until_blocking("the process ends", || child.try_wait().transpose());
-    Ok(ended.ok().transpose()?)
+    let status = wait.try_until_blocking("the process ends", || child.try_wait().transpose());
+    Ok(status.ok().transpose()?)
 }
 
 /// Returns the file name of the program that a command runs, skipping `taskset`.
@@ -146,7 +150,7 @@ fn name(command: &Command) -> String {
 /// Starts a server that logs to `log`, and waits until it accepts connections.
 pub(crate) fn serve(command: &mut Command, log: &Path, port: u16) -> Result<Process> {
     let mut process = start(command, log)?;
-    until_it_serves(&mut process, command, log, port)?;
+    wait_until_serving(&mut process, command, log, port)?;
     Ok(process)
 }
 
@@ -161,15 +165,15 @@ pub(crate) fn start(command: &mut Command, log: &Path) -> Result<Process> {
 }
 
 /// Waits until a server accepts connections.
-pub(crate) fn until_it_serves(
+pub(crate) fn wait_until_serving(
     process: &mut Process,
     command: &Command,
     log: &Path,
     port: u16,
 ) -> Result<()> {
-    if let Err(why) = process.wait_until_listening(port, PATIENCE) {
+    if let Err(why) = process.wait_until_listening(port, SERVER_TIMEOUT) {
         let log = fs::read_to_string(log).unwrap_or_default();
-        say(format_args!("{command:?} is not serving: {why}\n{log}"));
+        log_progress(format_args!("{command:?} is not serving: {why}\n{log}"));
         bail!("{} is not serving", name(command));
     }
     Ok(())
@@ -177,11 +181,11 @@ pub(crate) fn until_it_serves(
 
 /// Kills a server (like a power loss, except for the page cache) or stops it gracefully, and waits
 /// for it to exit.
-pub(crate) fn end(process: &mut Process, kill: bool) -> Result<()> {
+pub(crate) fn terminate(process: &mut Process, kill: bool) -> Result<()> {
     match kill {
         true => drop(process.kill()),
         false => ensure!(
-            process.stop(PATIENCE).is_some(),
+            process.stop(SERVER_TIMEOUT).is_some(),
             "a server did not stop in time"
         ),
     }
@@ -253,8 +257,8 @@ pub(crate) fn descriptors(pids: &[u32]) -> Result<usize> {
 /// Returns a process and all its descendants.
 fn tree(root: u32) -> Result<Vec<u32>> {
     let mut pids = vec![root];
-    let mut at = 0;
-    while let Some(pid) = pids.get(at) {
+    let mut index = 0;
+    while let Some(pid) = pids.get(index) {
         // Children are listed under the thread that spawned them.
         for thread in fs::read_dir(format!("/proc/{pid}/task"))? {
             let children = fs::read_to_string(thread?.path().join("children")).unwrap_or_default();
@@ -264,7 +268,7 @@ fn tree(root: u32) -> Result<Vec<u32>> {
                     .filter_map(|pid| pid.parse::<u32>().ok()),
             );
         }
-        at += 1;
+        index += 1;
     }
     Ok(pids)
 }
@@ -300,7 +304,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_found_behind_a_name_with_spaces_and_parentheses() {
+    fn cpu_times_are_parsed_after_a_name_with_spaces_and_parentheses() {
         let stat = "12 (a) b) S 1 2 3 4 5 6 7 8 9 10 250 50 0 0 20 0";
         assert_eq!(cpu_seconds(stat).unwrap(), 3.0);
         assert!(cpu_seconds("12 (a) S 1").is_err());
@@ -315,11 +319,11 @@ mod tests {
     }
 
     #[test]
-    fn what_a_command_prints_is_returned_and_what_fails_or_hangs_is_an_error() {
-        let shell = |patience_s: u64, script: &str| {
+    fn output_is_returned_and_a_failure_or_hang_is_an_error() {
+        let shell = |timeout_s: u64, script: &str| {
             let mut shell = Command::new("sh");
             shell.args(["-c", script]);
-            output_within(Duration::from_secs(patience_s), &mut shell)
+            output_within(Duration::from_secs(timeout_s), &mut shell)
         };
         assert_eq!(shell(20, "echo said").unwrap(), "said\n");
         let failed = shell(20, "echo why >&2; exit 3").unwrap_err();
@@ -331,7 +335,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pinned_command_is_called_what_it_runs() {
+    fn a_pinned_command_is_named_after_its_program() {
         assert_eq!(name(&on_load_cpu("/somewhere/else/java")), "java");
         assert_eq!(name(&Command::new("mvn")), "mvn");
     }

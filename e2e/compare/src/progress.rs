@@ -8,12 +8,12 @@ use std::time::Instant;
 static STARTED: LazyLock<Instant> = LazyLock::new(Instant::now);
 
 /// Prints a message, prefixed with the elapsed time.
-pub(crate) fn say(what: impl Display) {
-    eprintln!("{} {what}", clock(STARTED.elapsed().as_secs()));
+pub(crate) fn log_progress(message: impl Display) {
+    eprintln!("{} {message}", format_duration(STARTED.elapsed().as_secs()));
 }
 
 /// Formats seconds as `h:mm:ss`.
-pub(crate) fn clock(seconds: u64) -> String {
+pub(crate) fn format_duration(seconds: u64) -> String {
     let minutes = seconds / 60;
     format!("{}:{:02}:{:02}", minutes / 60, minutes % 60, seconds % 60)
 }
@@ -23,7 +23,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_duration_is_shown_in_hours_minutes_and_seconds() {
-        assert_eq!([59, 3_661].map(clock), ["0:00:59", "1:01:01"]);
+    fn a_duration_is_formatted_in_hours_minutes_and_seconds() {
+        assert_eq!([59, 3_661].map(format_duration), ["0:00:59", "1:01:01"]);
     }
 }

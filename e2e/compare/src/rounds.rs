@@ -5,9 +5,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use anyhow::{Error, Result, anyhow};
 
-use crate::figures::{Figure, Row, Sample};
+use crate::metrics::{Metric, Row, Sample};
 use crate::process::{MachineTime, touch_memory};
-use crate::progress::say;
+use crate::progress::log_progress;
 
 /// Number of failed runs after which a subject is skipped for the rest of the scenario, because
 /// each hang takes minutes.
@@ -44,7 +44,7 @@ impl Rounds {
 
     /// Disables touching memory, for latency tests that store little. A VM's host reclaims memory
     /// that was touched and freed, which stalls the machine for up to 50 ms at a time.
-    pub(crate) fn touch_nothing(&mut self) {
+    pub(crate) fn disable_memory_touching(&mut self) {
         self.touched_bytes = 0;
     }
 
@@ -57,7 +57,7 @@ impl Rounds {
     /// Measures a subject in this run, unless it has failed too often. Returns false if it fails
     /// now with an error or a panic.
     pub(crate) fn measure(&mut self, subject: &str, work: impl FnOnce() -> Outcome) -> bool {
-        let at = format!(
+        let label = format!(
             "{}, run {} of {}: {subject}",
             self.scenario, self.run, self.runs
         );
@@ -67,18 +67,18 @@ impl Rounds {
             row.samples.push(Sample::new());
             return true;
         }
-        say(&at);
+        log_progress(&label);
         // Keep this subject's fsyncs from waiting for earlier subjects' writes.
         rustix::fs::sync();
         touch_memory(touched_bytes);
-        match caught(|| with_stolen_time(work)) {
+        match catch_panic(|| with_stolen_time(work)) {
             Ok((sample, verified)) => {
                 row.samples.push(sample);
                 verified.clone_into(&mut row.verified);
                 true
             }
             Err(error) => {
-                say(format_args!("{at} has failed: {error:#}"));
+                log_progress(format_args!("{label} has failed: {error:#}"));
                 row.samples.push(Sample::new());
                 row.failures.push(format!("run {run}: {}", reason(&error)));
                 false
@@ -91,8 +91,8 @@ impl Rounds {
     }
 
     fn row(&mut self, subject: &str) -> &mut Row {
-        let place = self.rows.iter().position(|row| row.subject == subject);
-        let place = place.unwrap_or_else(|| {
+        let index = self.rows.iter().position(|row| row.subject == subject);
+        let index = index.unwrap_or_else(|| {
             let subject = subject.to_owned();
             self.rows.push(Row {
                 subject,
@@ -100,7 +100,7 @@ impl Rounds {
             });
             self.rows.len() - 1
         });
-        &mut self.rows[place]
+        &mut self.rows[index]
     }
 }
 
@@ -108,17 +108,18 @@ fn with_stolen_time(work: impl FnOnce() -> Outcome) -> Outcome {
     let before = MachineTime::now()?;
     let (mut sample, verified) = work()?;
     let stolen = MachineTime::now()?.stolen_percent_since(before);
-    sample.insert(Figure::StolenPercent, stolen);
+    sample.insert(Metric::StolenPercent, stolen);
     Ok((sample, verified))
 }
 
 /// Converts a panic to an error, because the test harness's brokers panic on failure.
-pub(crate) fn caught<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
+pub(crate) fn catch_panic<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
     // State that a panic leaves half-changed is measured again or discarded.
-    catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|panic| Err(anyhow!(said(&*panic))))
+    catch_unwind(AssertUnwindSafe(work))
+        .unwrap_or_else(|panic| Err(anyhow!(panic_message(&*panic))))
 }
 
-fn said(panic: &(dyn Any + Send)) -> String {
+fn panic_message(panic: &(dyn Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().map(ToString::to_string);
     text.or_else(|| panic.downcast_ref::<String>().cloned())
         .unwrap_or_else(|| "a panic".to_owned())
@@ -141,8 +142,8 @@ mod tests {
     use anyhow::Context;
 
     #[test]
-    fn a_failure_is_a_matter_of_one_subject_in_one_run() {
-        let sample = || Sample::from([(Figure::P50Us, 1.0)]);
+    fn a_failure_affects_one_subject_in_one_run() {
+        let sample = || Sample::from([(Metric::P50Us, 1.0)]);
         let mut rounds = Rounds::new("S1", 2, 0);
         let mut results = Vec::new();
         while rounds.next() {
@@ -155,9 +156,9 @@ mod tests {
         }
         assert_eq!(results, [true, false, true, false]);
         let rows = rounds.rows();
-        let stolen = Figure::StolenPercent;
+        let stolen = Metric::StolenPercent;
         let with_stolen = |at: usize| {
-            Sample::from([(Figure::P50Us, 1.0), (stolen, rows[0].samples[at][&stolen])])
+            Sample::from([(Metric::P50Us, 1.0), (stolen, rows[0].samples[at][&stolen])])
         };
         assert_eq!(rows[0].samples, [with_stolen(0), with_stolen(1)]);
         assert_eq!(
@@ -172,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn what_fails_again_and_again_is_left_out() {
+    fn a_subject_that_keeps_failing_is_skipped() {
         let (mut rounds, mut tries) = (Rounds::new("S1", 5, 0), 0);
         while rounds.next() {
             rounds.measure("broken", || {

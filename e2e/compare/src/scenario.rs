@@ -1,7 +1,7 @@
 //! The types that describe a scenario.
 
 use crate::bench::Bench;
-use crate::figures::{Figure, Row};
+use crate::metrics::{Metric, Row};
 use crate::rounds::Rounds;
 use crate::special::Special;
 use crate::systems::Class;
@@ -12,30 +12,30 @@ pub(crate) struct Scenario {
     pub(crate) id: &'static str,
     pub(crate) title: &'static str,
     /// Describes the workload and any ways in which it is unfair to a system.
-    pub(crate) about: &'static str,
-    pub(crate) work: What,
+    pub(crate) description: &'static str,
+    pub(crate) work: Workload,
     /// Each system is measured once in each of these classes. Unused for special workloads.
     pub(crate) classes: &'static [Class],
     /// Whether to do only one run, because the scenario is slow or varies little.
     pub(crate) once: bool,
     /// Columns of the table. The first `drawn` of them are also plotted.
-    pub(crate) columns: &'static [Figure],
+    pub(crate) columns: &'static [Metric],
     pub(crate) drawn: usize,
     pub(crate) floors: &'static [Floor],
-    pub(crate) aims: &'static [Aim],
+    pub(crate) targets: &'static [Target],
 }
 
 impl Scenario {
     /// Runs the scenario. Failures are recorded in their rows.
     pub(crate) fn run(&self, bench: &mut Bench) -> Vec<Row> {
         let touched_bytes = match self.work {
-            What::Load(work) => bench.scaled(work).stored().total_bytes(),
-            What::Special(_) => BULK.records.total_bytes(),
+            Workload::Load(work) => bench.scaled(work).stored().total_bytes(),
+            Workload::Special(_) => BULK.records.total_bytes(),
         };
         let mut rounds = Rounds::new(self.id, self.runs(bench.effort.runs), 2 * touched_bytes);
         match self.work {
-            What::Load(work) => bench.run_load(work, self.classes, self.floors, &mut rounds),
-            What::Special(special) => {
+            Workload::Load(work) => bench.run_load(work, self.classes, self.floors, &mut rounds),
+            Workload::Special(special) => {
                 while rounds.next() {
                     special(bench, &mut rounds);
                 }
@@ -51,47 +51,47 @@ impl Scenario {
     }
 
     /// Returns the number of runs to do, given the requested number.
-    pub(crate) fn runs(&self, asked: usize) -> usize {
-        if self.once { 1 } else { asked }
+    pub(crate) fn runs(&self, requested: usize) -> usize {
+        if self.once { 1 } else { requested }
     }
 }
 
 #[derive(Clone, Copy)]
-pub(crate) enum What {
+pub(crate) enum Workload {
     /// The same load for every system in turn.
     Load(Work),
     Special(Special),
 }
 
 /// A performance target on the medians.
-pub(crate) enum Aim {
+pub(crate) enum Target {
     /// One metric is at least `at_least` times another.
     Ratio {
-        what: &'static str,
-        of: (&'static str, Figure),
-        to: (&'static str, Figure),
+        label: &'static str,
+        of: (&'static str, Metric),
+        to: (&'static str, Metric),
         at_least: f64,
     },
     /// A metric has an upper bound.
     AtMost {
-        what: &'static str,
-        of: (&'static str, Figure),
-        most: f64,
+        label: &'static str,
+        of: (&'static str, Metric),
+        max: f64,
     },
 }
 
-impl Aim {
-    pub(crate) fn what(&self) -> &'static str {
+impl Target {
+    pub(crate) fn label(&self) -> &'static str {
         match self {
-            Aim::Ratio { what, .. } | Aim::AtMost { what, .. } => what,
+            Target::Ratio { label, .. } | Target::AtMost { label, .. } => label,
         }
     }
 
     /// Formats a value for this target, without a unit.
-    pub(crate) fn show(&self, value: f64) -> String {
+    pub(crate) fn format(&self, value: f64) -> String {
         match self {
-            Aim::Ratio { .. } => format!("{value:.2}"),
-            Aim::AtMost { of, .. } => of.1.show(value),
+            Target::Ratio { .. } => format!("{value:.2}"),
+            Target::AtMost { of, .. } => of.1.format(value),
         }
     }
 }

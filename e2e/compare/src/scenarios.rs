@@ -1,59 +1,59 @@
 //! The benchmark scenarios and their targets. Scenario ids are stable.
 
-use crate::figures::Figure;
-use crate::scenario::{Aim, Scenario, What};
+use crate::metrics::Metric;
+use crate::scenario::{Scenario, Target, Workload};
 use crate::special;
 use crate::systems::{Bulk, Class, Paced, Records};
 use crate::work::{BULK, Floor, Work};
 
-const OURS: &str = "Headwater, replicated";
+const HEADWATER: &str = "Headwater, replicated";
 
 const KAFKA: &str = "Kafka";
 const NATS: &str = "NATS";
-const OURS_SYNCED: &str = "Headwater, fsync";
-const OURS_REPLICATED: &str = "Headwater, 3 brokers";
+const HEADWATER_SYNCED: &str = "Headwater, fsync";
+const HEADWATER_REPLICATED: &str = "Headwater, 3 brokers";
 const KAFKA_REPLICATED: &str = "Kafka, 3 brokers";
 const KAFKA_SYNCED: &str = "Kafka, flush.messages=1";
 const NATS_SYNCED: &str = "NATS, sync_interval=always";
 const ECHO_FLOOR: &str = "floor: echo, stream";
 
 /// Columns of throughput scenarios.
-const THROUGHPUT: &[Figure] = &[
-    Figure::CpuUsPerRecord,
-    Figure::MibPerSecond,
-    Figure::RecordsPerSecond,
-    Figure::P50Us,
-    Figure::P99Us,
-    Figure::ResidentMib,
-    Figure::ProportionalMib,
+const THROUGHPUT: &[Metric] = &[
+    Metric::CpuUsPerRecord,
+    Metric::MibPerSecond,
+    Metric::RecordsPerSecond,
+    Metric::P50Us,
+    Metric::P99Us,
+    Metric::ResidentMib,
+    Metric::ProportionalMib,
 ];
 
 /// Columns of latency scenarios.
-const LATENCY: &[Figure] = &[
-    Figure::P50Us,
-    Figure::P99Us,
-    Figure::P999Us,
-    Figure::RecordsPerSecond,
-    Figure::CpuUsPerRecord,
-    Figure::ResidentMib,
+const LATENCY: &[Metric] = &[
+    Metric::P50Us,
+    Metric::P99Us,
+    Metric::P999Us,
+    Metric::RecordsPerSecond,
+    Metric::CpuUsPerRecord,
+    Metric::ResidentMib,
 ];
 
 /// Columns of fan-out scenarios.
-const DELIVERY: &[Figure] = &[
-    Figure::CpuMsPerMibDelivered,
-    Figure::CpuUsPerRecord,
-    Figure::RecordsPerSecond,
-    Figure::P50Us,
-    Figure::P99Us,
-    Figure::P999Us,
-    Figure::ResidentMib,
+const DELIVERY: &[Metric] = &[
+    Metric::CpuMsPerMibDelivered,
+    Metric::CpuUsPerRecord,
+    Metric::RecordsPerSecond,
+    Metric::P50Us,
+    Metric::P99Us,
+    Metric::P999Us,
+    Metric::ResidentMib,
 ];
 
 /// Columns of scenarios that compare the tier with opendal.
-const TIER: &[Figure] = &[
-    Figure::UploadMibPerSecond,
-    Figure::ColdReadMibPerSecond,
-    Figure::WritesPerGib,
+const TIER: &[Metric] = &[
+    Metric::UploadMibPerSecond,
+    Metric::ColdReadMibPerSecond,
+    Metric::WritesPerGib,
 ];
 
 const OPENDAL: &str = "floor: opendal, 4 at once";
@@ -61,16 +61,16 @@ const OPENDAL_OVER_A_SOCKET: &str = "floor: opendal over a socket, 4 at once";
 
 /// A target for Headwater with four partitions, relative to a floor with the same number of
 /// concurrent objects.
-const fn beside_opendal(
+const fn relative_to_opendal(
     floor: &'static str,
-    what: &'static str,
-    figure: Figure,
+    label: &'static str,
+    metric: Metric,
     at_least: f64,
-) -> Aim {
-    Aim::Ratio {
-        what,
-        of: ("Headwater, 4 partitions", figure),
-        to: (floor, figure),
+) -> Target {
+    Target::Ratio {
+        label,
+        of: ("Headwater, 4 partitions", metric),
+        to: (floor, metric),
         at_least,
     }
 }
@@ -115,25 +115,25 @@ const END_TO_END: Paced = Paced {
 
 /// The targets of S4, with the given labels: Kafka's p50 and p99, and NATS's p99, are no lower than
 /// Headwater's.
-const fn sooner_than_peers(what: [&'static str; 3]) -> [Aim; 3] {
-    let [kafka_p50, kafka_p99, nats_p99] = what;
+const fn latency_targets(labels: [&'static str; 3]) -> [Target; 3] {
+    let [kafka_p50, kafka_p99, nats_p99] = labels;
     [
-        Aim::Ratio {
-            what: kafka_p50,
-            of: (KAFKA, Figure::P50Us),
-            to: (OURS, Figure::P50Us),
+        Target::Ratio {
+            label: kafka_p50,
+            of: (KAFKA, Metric::P50Us),
+            to: (HEADWATER, Metric::P50Us),
             at_least: 1.0,
         },
-        Aim::Ratio {
-            what: kafka_p99,
-            of: (KAFKA, Figure::P99Us),
-            to: (OURS, Figure::P99Us),
+        Target::Ratio {
+            label: kafka_p99,
+            of: (KAFKA, Metric::P99Us),
+            to: (HEADWATER, Metric::P99Us),
             at_least: 1.0,
         },
-        Aim::Ratio {
-            what: nats_p99,
-            of: (NATS, Figure::P99Us),
-            to: (OURS, Figure::P99Us),
+        Target::Ratio {
+            label: nats_p99,
+            of: (NATS, Metric::P99Us),
+            to: (HEADWATER, Metric::P99Us),
             at_least: 1.0,
         },
     ]
@@ -144,7 +144,7 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S1",
         title: "Bulk produce",
-        about: "1 GiB in 1 KiB records and 1 MiB batches to one partition, as fast as possible. \
+        description: "1 GiB in 1 KiB records and 1 MiB batches to one partition, as fast as possible. \
              Headwater uses `headwater perf produce`; Kafka uses ProducerPerformance with \
              acks=all and the same batch.size; NATS uses `nats bench js pub async` with 500 \
              messages in flight, each with its own frame and ack because NATS has no batches. \
@@ -152,7 +152,7 @@ pub(crate) const ALL: &[Scenario] = &[
              not affect the server's CPU. Latency is from send to ack under full load, so it \
              reflects queue length. The floor is a loopback socket, CRC-32C and a file write, \
              with prebuilt batches.",
-        work: What::Load(Work::Bulk(BULK)),
+        work: Workload::Load(Work::Bulk(BULK)),
         classes: &[Class::Unsynced],
         once: false,
         columns: THROUGHPUT,
@@ -161,23 +161,23 @@ pub(crate) const ALL: &[Scenario] = &[
             name: SOCKET_FLOOR,
             arguments: &["socket-write", "--bytes", "1073741824"],
         }],
-        aims: &[
-            Aim::Ratio {
-                what: "bulk produce: server CPU of Kafka to ours",
-                of: (KAFKA, Figure::CpuUsPerRecord),
-                to: (OURS, Figure::CpuUsPerRecord),
+        targets: &[
+            Target::Ratio {
+                label: "bulk produce: server CPU of Kafka to ours",
+                of: (KAFKA, Metric::CpuUsPerRecord),
+                to: (HEADWATER, Metric::CpuUsPerRecord),
                 at_least: 3.0,
             },
-            Aim::Ratio {
-                what: "bulk produce: server CPU of NATS to ours",
-                of: (NATS, Figure::CpuUsPerRecord),
-                to: (OURS, Figure::CpuUsPerRecord),
+            Target::Ratio {
+                label: "bulk produce: server CPU of NATS to ours",
+                of: (NATS, Metric::CpuUsPerRecord),
+                to: (HEADWATER, Metric::CpuUsPerRecord),
                 at_least: 3.0,
             },
-            Aim::Ratio {
-                what: "bulk produce: our throughput to the floor's",
-                of: (OURS, Figure::MibPerSecond),
-                to: (SOCKET_FLOOR, Figure::MibPerSecond),
+            Target::Ratio {
+                label: "bulk produce: our throughput to the floor's",
+                of: (HEADWATER, Metric::MibPerSecond),
+                to: (SOCKET_FLOOR, Metric::MibPerSecond),
                 at_least: 0.7,
             },
         ],
@@ -185,7 +185,7 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S7",
         title: "Fan-out to eight readers at the end of the log",
-        about: "5,000 records/s of 1 KiB to one partition, tailed by eight readers: 5 MiB/s in, 39 \
+        description: "5,000 records/s of 1 KiB to one partition, tailed by eight readers: 5 MiB/s in, 39 \
              out. Linger is 5 ms, Kafka's default, for Headwater and Kafka. At twice the rate, \
              Kafka's eight readers saturate their core, fall behind on slow machines, and then \
              get fewer and larger responses, which costs the server less. Producer and readers \
@@ -193,23 +193,23 @@ pub(crate) const ALL: &[Scenario] = &[
              programs on the Java and Go clients for the other systems. Open loop: latency is \
              from a record's scheduled send time until a reader receives it. Readers verify \
              offsets, and the count and bytes of every record.",
-        work: What::Load(Work::Paced(FAN_OUT)),
+        work: Workload::Load(Work::Paced(FAN_OUT)),
         classes: &[Class::Unsynced],
         once: false,
         columns: DELIVERY,
         drawn: 1,
         floors: &[],
-        aims: &[
-            Aim::Ratio {
-                what: "fan-out: server CPU of Kafka to ours",
-                of: (KAFKA, Figure::CpuMsPerMibDelivered),
-                to: (OURS, Figure::CpuMsPerMibDelivered),
+        targets: &[
+            Target::Ratio {
+                label: "fan-out: server CPU of Kafka to ours",
+                of: (KAFKA, Metric::CpuMsPerMibDelivered),
+                to: (HEADWATER, Metric::CpuMsPerMibDelivered),
                 at_least: 3.0,
             },
-            Aim::Ratio {
-                what: "fan-out: server CPU of NATS to ours",
-                of: (NATS, Figure::CpuMsPerMibDelivered),
-                to: (OURS, Figure::CpuMsPerMibDelivered),
+            Target::Ratio {
+                label: "fan-out: server CPU of NATS to ours",
+                of: (NATS, Metric::CpuMsPerMibDelivered),
+                to: (HEADWATER, Metric::CpuMsPerMibDelivered),
                 at_least: 3.0,
             },
         ],
@@ -217,9 +217,9 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S7-1ms",
         title: "Fan-out to eight readers, linger 1 ms",
-        about: "Like S7 with linger 1 ms: readers receive records sooner, and servers get smaller \
+        description: "Like S7 with linger 1 ms: readers receive records sooner, and servers get smaller \
              batches, each of which costs as much as a large one.",
-        work: What::Load(Work::Paced(Paced {
+        work: Workload::Load(Work::Paced(Paced {
             linger_ms: 1,
             ..FAN_OUT
         })),
@@ -228,17 +228,17 @@ pub(crate) const ALL: &[Scenario] = &[
         columns: DELIVERY,
         drawn: 1,
         floors: &[],
-        aims: &[
-            Aim::Ratio {
-                what: "fan-out at linger 1 ms: server CPU of Kafka to ours",
-                of: (KAFKA, Figure::CpuMsPerMibDelivered),
-                to: (OURS, Figure::CpuMsPerMibDelivered),
+        targets: &[
+            Target::Ratio {
+                label: "fan-out at linger 1 ms: server CPU of Kafka to ours",
+                of: (KAFKA, Metric::CpuMsPerMibDelivered),
+                to: (HEADWATER, Metric::CpuMsPerMibDelivered),
                 at_least: 3.0,
             },
-            Aim::Ratio {
-                what: "fan-out at linger 1 ms: p50 of Kafka to ours",
-                of: (KAFKA, Figure::P50Us),
-                to: (OURS, Figure::P50Us),
+            Target::Ratio {
+                label: "fan-out at linger 1 ms: p50 of Kafka to ours",
+                of: (KAFKA, Metric::P50Us),
+                to: (HEADWATER, Metric::P50Us),
                 at_least: 1.0,
             },
         ],
@@ -246,49 +246,49 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "memory",
         title: "Memory of a server",
-        about: "Idle: three seconds after the start, before any client connects. Loaded: after the \
+        description: "Idle: three seconds after the start, before any client connects. Loaded: after the \
              warm-up and another run of S1 with a full read-back. Kafka uses its start script's \
              default heap of 1 GiB, which it fills because it is available.",
-        work: What::Special(special::memory),
+        work: Workload::Special(special::memory),
         classes: &[],
         once: false,
         columns: &[
-            Figure::ResidentMib,
-            Figure::ProportionalMib,
-            Figure::IdleMib,
+            Metric::ResidentMib,
+            Metric::ProportionalMib,
+            Metric::IdleMib,
         ],
         drawn: 3,
         floors: &[],
-        aims: &[
-            Aim::Ratio {
-                what: "memory under load: Kafka's to ours",
-                of: (KAFKA, Figure::ResidentMib),
-                to: (OURS, Figure::ResidentMib),
+        targets: &[
+            Target::Ratio {
+                label: "memory under load: Kafka's to ours",
+                of: (KAFKA, Metric::ResidentMib),
+                to: (HEADWATER, Metric::ResidentMib),
                 at_least: 10.0,
             },
-            Aim::AtMost {
-                what: "memory idle, MiB",
-                of: (OURS, Figure::IdleMib),
-                most: 25.0,
+            Target::AtMost {
+                label: "memory idle, MiB",
+                of: (HEADWATER, Metric::IdleMib),
+                max: 25.0,
             },
         ],
     },
     Scenario {
         id: "S4",
         title: "End to end at a steady 50,000 records/s",
-        about: "1 KiB records to one partition with one reader, open loop: latency is from a \
+        description: "1 KiB records to one partition with one reader, open loop: latency is from a \
              record's scheduled send time until the reader receives it. Linger is 1 ms and \
              batches are up to 128 KiB for Headwater and Kafka; NATS sends each message \
              immediately. Clients as in S7. Twelve seconds of warm-up are excluded, while \
              Kafka's client is JIT-compiled. Producer and reader share one core, so part of \
              every latency is due to the client.",
-        work: What::Load(Work::Paced(END_TO_END)),
+        work: Workload::Load(Work::Paced(END_TO_END)),
         classes: &[Class::Unsynced],
         once: false,
         columns: LATENCY,
         drawn: 2,
         floors: &[],
-        aims: &sooner_than_peers([
+        targets: &latency_targets([
             "end to end at 50,000/s: p50 of Kafka to ours",
             "end to end at 50,000/s: p99 of Kafka to ours",
             "end to end at 50,000/s: p99 of NATS to ours",
@@ -297,8 +297,8 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S4-10000",
         title: "End to end at a steady 10,000 records/s",
-        about: "Like S4 at a fifth of its rate, which all systems sustain even on a slow machine.",
-        work: What::Load(Work::Paced(Paced {
+        description: "Like S4 at a fifth of its rate, which all systems sustain even on a slow machine.",
+        work: Workload::Load(Work::Paced(Paced {
             records: Records {
                 count: 100_000,
                 ..END_TO_END.records
@@ -312,7 +312,7 @@ pub(crate) const ALL: &[Scenario] = &[
         columns: LATENCY,
         drawn: 2,
         floors: &[],
-        aims: &sooner_than_peers([
+        targets: &latency_targets([
             "end to end at 10,000/s: p50 of Kafka to ours",
             "end to end at 10,000/s: p99 of Kafka to ours",
             "end to end at 10,000/s: p99 of NATS to ours",
@@ -321,10 +321,10 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S5",
         title: "Three brokers, three replicas",
-        about: "5,000 records/s of 1 KiB to one partition and one reader, on clusters of three brokers, each of which has a \
+        description: "5,000 records/s of 1 KiB to one partition and one reader, on clusters of three brokers, each of which has a \
                 replica, and on one broker alone. All brokers share the servers' core, and their CPU and memory are added up. \
                 Two replicas have to be in sync. Linger 5 ms; latency as in S4.",
-        work: What::Load(Work::Paced(Paced {
+        work: Workload::Load(Work::Paced(Paced {
             readers: 1,
             ..FAN_OUT
         })),
@@ -333,23 +333,23 @@ pub(crate) const ALL: &[Scenario] = &[
         columns: LATENCY,
         drawn: 2,
         floors: &[],
-        aims: &[
-            Aim::Ratio {
-                what: "three brokers: server CPU of Kafka to ours",
-                of: (KAFKA_REPLICATED, Figure::CpuUsPerRecord),
-                to: (OURS_REPLICATED, Figure::CpuUsPerRecord),
+        targets: &[
+            Target::Ratio {
+                label: "three brokers: server CPU of Kafka to ours",
+                of: (KAFKA_REPLICATED, Metric::CpuUsPerRecord),
+                to: (HEADWATER_REPLICATED, Metric::CpuUsPerRecord),
                 at_least: 3.0,
             },
-            Aim::Ratio {
-                what: "our server CPU with one broker to that with three",
-                of: (OURS, Figure::CpuUsPerRecord),
-                to: (OURS_REPLICATED, Figure::CpuUsPerRecord),
+            Target::Ratio {
+                label: "our server CPU with one broker to that with three",
+                of: (HEADWATER, Metric::CpuUsPerRecord),
+                to: (HEADWATER_REPLICATED, Metric::CpuUsPerRecord),
                 at_least: 0.33,
             },
-            Aim::Ratio {
-                what: "three brokers: p99 of Kafka to ours",
-                of: (KAFKA_REPLICATED, Figure::P99Us),
-                to: (OURS_REPLICATED, Figure::P99Us),
+            Target::Ratio {
+                label: "three brokers: p99 of Kafka to ours",
+                of: (KAFKA_REPLICATED, Metric::P99Us),
+                to: (HEADWATER_REPLICATED, Metric::P99Us),
                 at_least: 1.0,
             },
         ],
@@ -357,12 +357,12 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S6-1",
         title: "Fsynced produce over one partition",
-        about: "200,000 records of 1 KiB in 16 KiB batches, acknowledged after fsync. Kafka with \
+        description: "200,000 records of 1 KiB in 16 KiB batches, acknowledged after fsync. Kafka with \
              flush.messages=1 syncs each partition's file separately; NATS with \
              sync_interval=always syncs each message separately, and therefore gets a twentieth \
              of the records. The floor uses the same batch size with 64 batches in flight, and \
              group commit.",
-        work: What::Load(Work::Bulk(SYNCED)),
+        work: Workload::Load(Work::Bulk(SYNCED)),
         classes: &[Class::Fsynced],
         once: false,
         columns: THROUGHPUT,
@@ -380,23 +380,23 @@ pub(crate) const ALL: &[Scenario] = &[
                 "64",
             ],
         }],
-        aims: &[
-            Aim::Ratio {
-                what: "fsynced, 1 partition: our throughput to Kafka's",
-                of: (OURS_SYNCED, Figure::RecordsPerSecond),
-                to: (KAFKA_SYNCED, Figure::RecordsPerSecond),
+        targets: &[
+            Target::Ratio {
+                label: "fsynced, 1 partition: our throughput to Kafka's",
+                of: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
+                to: (KAFKA_SYNCED, Metric::RecordsPerSecond),
                 at_least: 10.0,
             },
-            Aim::Ratio {
-                what: "fsynced, 1 partition: our throughput to NATS's",
-                of: (OURS_SYNCED, Figure::RecordsPerSecond),
-                to: (NATS_SYNCED, Figure::RecordsPerSecond),
+            Target::Ratio {
+                label: "fsynced, 1 partition: our throughput to NATS's",
+                of: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
+                to: (NATS_SYNCED, Metric::RecordsPerSecond),
                 at_least: 10.0,
             },
-            Aim::Ratio {
-                what: "fsynced, 1 partition: our throughput to the floor's",
-                of: (OURS_SYNCED, Figure::MibPerSecond),
-                to: (SYNCED_FLOOR, Figure::MibPerSecond),
+            Target::Ratio {
+                label: "fsynced, 1 partition: our throughput to the floor's",
+                of: (HEADWATER_SYNCED, Metric::MibPerSecond),
+                to: (SYNCED_FLOOR, Metric::MibPerSecond),
                 at_least: 0.85,
             },
         ],
@@ -404,10 +404,10 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S6-1-large",
         title: "Fsynced produce over one partition in large batches",
-        about: "Like S6-1 with 256 KiB batches, the default of Headwater's client and a possible \
+        description: "Like S6-1 with 256 KiB batches, the default of Headwater's client and a possible \
              setting of Kafka's. The floor has 16 batches in flight, like Headwater's client. \
              NATS has no batches and still syncs each message.",
-        work: What::Load(Work::Bulk(Bulk {
+        work: Workload::Load(Work::Bulk(Bulk {
             records: Records {
                 count: 400_000,
                 bytes: 1 << 10,
@@ -432,17 +432,17 @@ pub(crate) const ALL: &[Scenario] = &[
                 "16",
             ],
         }],
-        aims: &[
-            Aim::Ratio {
-                what: "fsynced, large batches: server CPU of Kafka to ours",
-                of: (KAFKA_SYNCED, Figure::CpuUsPerRecord),
-                to: (OURS_SYNCED, Figure::CpuUsPerRecord),
+        targets: &[
+            Target::Ratio {
+                label: "fsynced, large batches: server CPU of Kafka to ours",
+                of: (KAFKA_SYNCED, Metric::CpuUsPerRecord),
+                to: (HEADWATER_SYNCED, Metric::CpuUsPerRecord),
                 at_least: 3.0,
             },
-            Aim::Ratio {
-                what: "fsynced, large batches: our throughput to the floor's",
-                of: (OURS_SYNCED, Figure::MibPerSecond),
-                to: (SYNCED_FLOOR, Figure::MibPerSecond),
+            Target::Ratio {
+                label: "fsynced, large batches: our throughput to the floor's",
+                of: (HEADWATER_SYNCED, Metric::MibPerSecond),
+                to: (SYNCED_FLOOR, Metric::MibPerSecond),
                 at_least: 0.85,
             },
         ],
@@ -450,11 +450,11 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S6-1000",
         title: "Fsynced produce over a thousand partitions",
-        about: "Like S6-1 over 1,000 partitions: each client fills a batch for one partition, then \
+        description: "Like S6-1 over 1,000 partitions: each client fills a batch for one partition, then \
              for the next, as the Kafka and Headwater clients do without keys. Kafka's delivery \
              timeout is ten minutes, because some batches expire with the default of two. NATS \
              has 1,000 subjects in one stream.",
-        work: What::Load(Work::Bulk(Bulk {
+        work: Workload::Load(Work::Bulk(Bulk {
             partitions: 1_000,
             ..SYNCED
         })),
@@ -463,17 +463,17 @@ pub(crate) const ALL: &[Scenario] = &[
         columns: THROUGHPUT,
         drawn: 2,
         floors: &[],
-        aims: &[
-            Aim::Ratio {
-                what: "fsynced, 1,000 partitions: our throughput to Kafka's",
-                of: (OURS_SYNCED, Figure::RecordsPerSecond),
-                to: (KAFKA_SYNCED, Figure::RecordsPerSecond),
+        targets: &[
+            Target::Ratio {
+                label: "fsynced, 1,000 partitions: our throughput to Kafka's",
+                of: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
+                to: (KAFKA_SYNCED, Metric::RecordsPerSecond),
                 at_least: 10.0,
             },
-            Aim::Ratio {
-                what: "fsynced, 1,000 partitions: our throughput to NATS's",
-                of: (OURS_SYNCED, Figure::RecordsPerSecond),
-                to: (NATS_SYNCED, Figure::RecordsPerSecond),
+            Target::Ratio {
+                label: "fsynced, 1,000 partitions: our throughput to NATS's",
+                of: (HEADWATER_SYNCED, Metric::RecordsPerSecond),
+                to: (NATS_SYNCED, Metric::RecordsPerSecond),
                 at_least: 10.0,
             },
         ],
@@ -481,9 +481,9 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S2",
         title: "Small records",
-        about: "2,000,000 records of 100 bytes to 16 partitions, linger 1 ms, batches to 128 KiB, one producer. NATS \
+        description: "2,000,000 records of 100 bytes to 16 partitions, linger 1 ms, batches to 128 KiB, one producer. NATS \
                 has one stream with 16 subjects.",
-        work: What::Load(Work::Bulk(Bulk {
+        work: Workload::Load(Work::Bulk(Bulk {
             records: Records {
                 count: 2_000_000,
                 bytes: 100,
@@ -497,21 +497,21 @@ pub(crate) const ALL: &[Scenario] = &[
         columns: THROUGHPUT,
         drawn: 2,
         floors: &[],
-        aims: &[Aim::AtMost {
-            what: "small records: server CPU, µs/record",
-            of: (OURS, Figure::CpuUsPerRecord),
-            most: 0.15,
+        targets: &[Target::AtMost {
+            label: "small records: server CPU, µs/record",
+            of: (HEADWATER, Metric::CpuUsPerRecord),
+            max: 0.15,
         }],
     },
     Scenario {
         id: "S3",
         title: "One record at a time",
-        about: "5,000 records of 1 KiB, each sent after the previous one is acknowledged, in both \
+        description: "5,000 records of 1 KiB, each sent after the previous one is acknowledged, in both \
              durability classes, which are not comparable with each other. Kafka uses a custom \
              program on its Java client, which starts cold; NATS uses `nats bench js pub sync`, \
              with a twentieth of the records when each is synced. The floors are echoes of the \
              same size through stock tonic.",
-        work: What::Load(Work::OneAtATime(Records {
+        work: Workload::Load(Work::OneAtATime(Records {
             count: 5_000,
             bytes: 1 << 10,
         })),
@@ -529,119 +529,119 @@ pub(crate) const ALL: &[Scenario] = &[
                 arguments: &["echo", "--mode", "unary", "--messages", "5000"],
             },
         ],
-        aims: &[Aim::Ratio {
-            what: "one record: p50 of a gRPC echo on a stream to ours (1.3 times it)",
-            of: (ECHO_FLOOR, Figure::P50Us),
-            to: (OURS, Figure::P50Us),
+        targets: &[Target::Ratio {
+            label: "one record: p50 of a gRPC echo on a stream to ours (1.3 times it)",
+            of: (ECHO_FLOOR, Metric::P50Us),
+            to: (HEADWATER, Metric::P50Us),
             at_least: 0.77,
         }],
     },
     Scenario {
         id: "S8",
         title: "Bulk consume",
-        about: "One reader consumes S1's 1 GiB from the start, right after it was written: a \
+        description: "One reader consumes S1's 1 GiB from the start, right after it was written: a \
              catch-up read from the page cache with no concurrent writers. Headwater uses \
              `headwater perf consume` and decodes every record; Kafka uses ConsumerPerformance \
              with a group, excluding the time to join it; NATS uses `nats bench js ordered`.",
-        work: What::Load(Work::Drain(BULK)),
+        work: Workload::Load(Work::Drain(BULK)),
         classes: &[Class::Unsynced],
         once: false,
         columns: &[
-            Figure::CpuUsPerRecord,
-            Figure::MibPerSecond,
-            Figure::RecordsPerSecond,
-            Figure::ResidentMib,
+            Metric::CpuUsPerRecord,
+            Metric::MibPerSecond,
+            Metric::RecordsPerSecond,
+            Metric::ResidentMib,
         ],
         drawn: 2,
         floors: &[],
-        aims: &[Aim::Ratio {
-            what: "bulk consume: server CPU of Kafka to ours",
-            of: (KAFKA, Figure::CpuUsPerRecord),
-            to: (OURS, Figure::CpuUsPerRecord),
+        targets: &[Target::Ratio {
+            label: "bulk consume: server CPU of Kafka to ours",
+            of: (KAFKA, Metric::CpuUsPerRecord),
+            to: (HEADWATER, Metric::CpuUsPerRecord),
             at_least: 3.0,
         }],
     },
     Scenario {
         id: "S9",
         title: "Idle partitions",
-        about: "On dedicated servers. Headwater holds ten times as many partitions as the others, \
+        description: "On dedicated servers. Headwater holds ten times as many partitions as the others, \
              which take minutes to create 10,000. A NATS stream is more than a partition, but \
              is the closest equivalent. Startup is measured until the broker is ready \
              (Headwater), returns the end offset of every partition (Kafka), or accepts \
              connections (NATS, which reads its streams first). Resident memory is measured \
              after 2 s of idle time following creation.",
-        work: What::Special(special::partitions),
+        work: Workload::Special(special::partitions),
         classes: &[],
         once: true,
         columns: &[
-            Figure::BytesPerPartition,
-            Figure::ResidentMib,
-            Figure::IdleMib,
-            Figure::Descriptors,
-            Figure::RestartAfterStopSeconds,
-            Figure::RestartAfterKillSeconds,
+            Metric::BytesPerPartition,
+            Metric::ResidentMib,
+            Metric::IdleMib,
+            Metric::Descriptors,
+            Metric::RestartAfterStopSeconds,
+            Metric::RestartAfterKillSeconds,
         ],
         drawn: 1,
         floors: &[],
-        aims: &[
-            Aim::AtMost {
-                what: "10,000 partitions, MiB in all",
-                of: ("Headwater, 10000 partitions", Figure::ResidentMib),
-                most: 120.0,
+        targets: &[
+            Target::AtMost {
+                label: "10,000 partitions, MiB in all",
+                of: ("Headwater, 10000 partitions", Metric::ResidentMib),
+                max: 120.0,
             },
-            Aim::AtMost {
-                what: "10,000 partitions, s to start after a kill",
+            Target::AtMost {
+                label: "10,000 partitions, s to start after a kill",
                 of: (
                     "Headwater, 10000 partitions",
-                    Figure::RestartAfterKillSeconds,
+                    Metric::RestartAfterKillSeconds,
                 ),
-                most: 2.0,
+                max: 2.0,
             },
         ],
     },
     Scenario {
         id: "S11",
         title: "Idle connections",
-        about: "5,000 connections that complete the server's handshake and then stay idle. On \
+        description: "5,000 connections that complete the server's handshake and then stay idle. On \
              dedicated servers.",
-        work: What::Special(special::connections),
+        work: Workload::Special(special::connections),
         classes: &[],
         once: true,
         columns: &[
-            Figure::BytesPerConnection,
-            Figure::ResidentMib,
-            Figure::IdleMib,
+            Metric::BytesPerConnection,
+            Metric::ResidentMib,
+            Metric::IdleMib,
         ],
         drawn: 1,
         floors: &[],
-        aims: &[Aim::AtMost {
-            what: "5,000 idle connections, bytes each",
-            of: (OURS, Figure::BytesPerConnection),
-            most: 65_536.0,
+        targets: &[Target::AtMost {
+            label: "5,000 idle connections, bytes each",
+            of: (HEADWATER, Metric::BytesPerConnection),
+            max: 65_536.0,
         }],
     },
     Scenario {
         id: "S12",
         title: "Restart with 1 GiB of log",
-        about: "A server with S1's 1 GiB is killed right after the last ack, restarted, stopped \
+        description: "A server with S1's 1 GiB is killed right after the last ack, restarted, stopped \
              gracefully and restarted again; then all data is read back. Startup is measured as \
              in S9. The kill leaves the page cache intact. NATS runs only unsynced, because \
              syncing 1 GiB message by message takes it half an hour.",
-        work: What::Special(special::restart),
+        work: Workload::Special(special::restart),
         classes: &[],
         once: true,
         columns: &[
-            Figure::RestartAfterKillSeconds,
-            Figure::RestartAfterStopSeconds,
+            Metric::RestartAfterKillSeconds,
+            Metric::RestartAfterStopSeconds,
         ],
         drawn: 2,
         floors: &[],
-        aims: &[],
+        targets: &[],
     },
     Scenario {
         id: "S10",
         title: "Tier in a directory",
-        about: "1 GiB in 16 MiB segments is written to disk and uploaded to a directory on the \
+        description: "1 GiB in 16 MiB segments is written to disk and uploaded to a directory on the \
              same disk (`tier.url` fs), with each object read back for verification. The local \
              copies are then deleted, and one consumer reads everything from the start. The \
              floor writes, verifies and reads the same bytes directly through opendal's fs \
@@ -649,29 +649,29 @@ pub(crate) const ALL: &[Scenario] = &[
              each MiB over a loopback socket to a reader on the load core, which verifies the \
              CRC-32C. The other systems are omitted: Kafka ships no store for its tier, and \
              NATS has none.",
-        work: What::Special(special::tier),
+        work: Workload::Special(special::tier),
         classes: &[],
         once: false,
         columns: TIER,
         drawn: 2,
         floors: &[],
-        aims: &[
-            beside_opendal(
+        targets: &[
+            relative_to_opendal(
                 OPENDAL,
                 "upload of 4 partitions: our throughput to opendal's",
-                Figure::UploadMibPerSecond,
+                Metric::UploadMibPerSecond,
                 0.85,
             ),
-            beside_opendal(
+            relative_to_opendal(
                 OPENDAL,
                 "cold read of 4 partitions: our throughput to opendal's",
-                Figure::ColdReadMibPerSecond,
+                Metric::ColdReadMibPerSecond,
                 0.85,
             ),
-            beside_opendal(
+            relative_to_opendal(
                 OPENDAL_OVER_A_SOCKET,
                 "cold read of 4 partitions: ours to opendal over a socket's",
-                Figure::ColdReadMibPerSecond,
+                Metric::ColdReadMibPerSecond,
                 0.85,
             ),
         ],
@@ -679,33 +679,33 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S10-s3",
         title: "Tier over S3",
-        about: "S10 on a real S3 server (versitygw on a directory), accessed over HTTP by the \
+        description: "S10 on a real S3 server (versitygw on a directory), accessed over HTTP by the \
              broker and the floor. The server shares the load core with the consumer and the \
              socket floor's reader; the first floor has no reader. Writes are counted from the \
              server's log: objects, their parts and manifests.",
-        work: What::Special(special::tier_s3),
+        work: Workload::Special(special::tier_s3),
         classes: &[],
         once: false,
         columns: TIER,
         drawn: 2,
         floors: &[],
-        aims: &[
-            beside_opendal(
+        targets: &[
+            relative_to_opendal(
                 OPENDAL,
                 "upload of 4 partitions over S3: our throughput to opendal's",
-                Figure::UploadMibPerSecond,
+                Metric::UploadMibPerSecond,
                 0.7,
             ),
-            beside_opendal(
+            relative_to_opendal(
                 OPENDAL,
                 "cold read of 4 partitions over S3: our throughput to opendal's",
-                Figure::ColdReadMibPerSecond,
+                Metric::ColdReadMibPerSecond,
                 0.7,
             ),
-            beside_opendal(
+            relative_to_opendal(
                 OPENDAL_OVER_A_SOCKET,
                 "cold read of 4 partitions over S3: ours to opendal over a socket's",
-                Figure::ColdReadMibPerSecond,
+                Metric::ColdReadMibPerSecond,
                 0.7,
             ),
         ],
@@ -713,36 +713,36 @@ pub(crate) const ALL: &[Scenario] = &[
     Scenario {
         id: "S10-requests",
         title: "Requests of the tier, by the number of partitions",
-        about: "1 GiB (1.2 GiB with 100 partitions) in segments of 128 MiB, 8 MiB and 64 KiB (the \
+        description: "1 GiB (1.2 GiB with 100 partitions) in segments of 128 MiB, 8 MiB and 64 KiB (the \
              minimum), so that each partition seals at least one. Segments are committed to the \
              tier every 250 ms, four times as often as the default, which writes fewer \
              manifests.",
-        work: What::Special(special::requests),
+        work: Workload::Special(special::requests),
         classes: &[],
         once: true,
         columns: &[
-            Figure::WritesPerGib,
-            Figure::UploadMibPerSecond,
-            Figure::ColdReadMibPerSecond,
+            Metric::WritesPerGib,
+            Metric::UploadMibPerSecond,
+            Metric::ColdReadMibPerSecond,
         ],
         drawn: 2,
         floors: &[],
-        aims: &[],
+        targets: &[],
     },
     Scenario {
         id: "S10-beside",
         title: "Producers beside a cold reader",
-        about: "Fsynced produce at 2,000 records/s, alone and while one consumer repeatedly reads \
+        description: "Fsynced produce at 2,000 records/s, alone and while one consumer repeatedly reads \
              1 GiB as fast as possible from the broker's disk or from the tier. Producer and \
              reader share the load core, and the broker serves both on the other. The tier's \
              own cost is the difference from the hot reader.",
-        work: What::Special(special::isolation),
+        work: Workload::Special(special::isolation),
         classes: &[],
         once: false,
-        columns: &[Figure::P99Us, Figure::P50Us],
+        columns: &[Metric::P99Us, Metric::P50Us],
         drawn: 2,
         floors: &[],
-        aims: &[],
+        targets: &[],
     },
 ];
 
@@ -751,7 +751,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_whole_or_ends_before_a_dash() {
+    fn a_name_matches_the_whole_id_or_a_prefix_before_a_dash() {
         let named = |name| ALL.iter().filter(|one| one.is_named(name)).count();
         assert_eq!(
             (named("S1"), named("S6"), named("S6-1"), named("S")),

@@ -16,7 +16,7 @@ pub(crate) const VERSITYGW_VERSION: &str = "v1.8.0";
 const NATS_CLI_VERSION: &str = "v0.5.1";
 
 /// Maximum time to fetch or compile one tool.
-const PATIENCE: Duration = Duration::from_secs(1_800);
+const TIMEOUT: Duration = Duration::from_secs(1_800);
 
 /// Paths of the fetched tools.
 pub(crate) struct Tools {
@@ -33,14 +33,14 @@ impl Tools {
     pub(crate) fn fetch() -> Result<Tools> {
         let cache = cache()?;
         let jars = cache.join(format!("kafka-{KAFKA_VERSION}"));
-        once(&jars, |jars| {
+        populate_once(&jars, |jars| {
             let mut maven = Command::new("mvn");
             maven
                 .args(["-q", "-B", "-f"])
                 .arg(peers().join("kafka/pom.xml"))
                 .arg("dependency:copy-dependencies")
                 .arg(format!("-DoutputDirectory={}", jars.display()));
-            output_within(PATIENCE, &mut maven).map(drop)
+            output_within(TIMEOUT, &mut maven).map(drop)
         })?;
         let classes = cache.join("kafka-load");
         let mut javac = Command::new("javac");
@@ -48,7 +48,7 @@ impl Tools {
             .args(["-cp", &format!("{}/*", jars.display()), "-d"])
             .arg(&classes)
             .arg(peers().join("kafka/Load.java"));
-        output_within(PATIENCE, &mut javac)?;
+        output_within(TIMEOUT, &mut javac)?;
 
         let nats_load = cache.join("nats-load");
         let mut build = Command::new("go");
@@ -57,7 +57,7 @@ impl Tools {
             .arg(&nats_load)
             .arg(".")
             .current_dir(peers().join("nats"));
-        output_within(PATIENCE, &mut build)?;
+        output_within(TIMEOUT, &mut build)?;
         Ok(Tools {
             kafka_class_path: format!("{}/*:{}", jars.display(), classes.display()),
             nats_server: go_install(
@@ -88,25 +88,25 @@ impl Tools {
 }
 
 fn go_install(cache: &Path, program: &str, module: &str, version: &str) -> Result<PathBuf> {
-    let folder = cache.join(format!("{program}-{version}"));
-    once(&folder, |folder| {
+    let directory = cache.join(format!("{program}-{version}"));
+    populate_once(&directory, |directory| {
         let mut go = Command::new("go");
         go.args(["install", &format!("{module}@{version}")])
-            .env("GOBIN", folder);
-        output_within(PATIENCE, &mut go).map(drop)
+            .env("GOBIN", directory);
+        output_within(TIMEOUT, &mut go).map(drop)
     })?;
-    Ok(folder.join(program))
+    Ok(directory.join(program))
 }
 
 /// Populates a directory unless it exists. An interrupted run leaves no partial directory.
-fn once(folder: &Path, fill: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
-    if folder.exists() {
+fn populate_once(directory: &Path, fill: impl FnOnce(&Path) -> Result<()>) -> Result<()> {
+    if directory.exists() {
         return Ok(());
     }
-    let parent = folder.parent().context("a folder in the cache")?;
-    let filling = tempfile::tempdir_in(parent)?;
-    fill(filling.path())?;
-    fs::rename(filling.keep(), folder)?;
+    let parent = directory.parent().context("a folder in the cache")?;
+    let staging = tempfile::tempdir_in(parent)?;
+    fill(staging.path())?;
+    fs::rename(staging.keep(), directory)?;
     Ok(())
 }
 

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 const SYSTEMS: [&str; 3] = ["Headwater, replicated", "Kafka", "NATS"];
 
-const FIGURES: [&str; 7] = [
+const METRICS: [&str; 7] = [
     "records_per_second",
     "mib_per_second",
     "cpu_us_per_record",
@@ -21,12 +21,12 @@ const FIGURES: [&str; 7] = [
 
 #[test]
 #[ignore = "needs a JDK, Maven, Go, taskset and two cores"]
-fn a_short_bulk_produce_of_all_systems_has_every_figure_and_is_verified() {
+fn a_short_bulk_produce_on_all_systems_has_every_metric_and_is_verified() {
     require(&[Tool::Java, Tool::Maven, Tool::Go, Tool::Taskset]);
-    let folder = tempfile::tempdir().expect("a temporary folder");
+    let directory = tempfile::tempdir().expect("a temporary folder");
     let output = Command::new(env!("CARGO_BIN_EXE_headwater-compare"))
         .args(["--quick", "--only", "S1", "--no-floors", "--output"])
-        .arg(folder.path())
+        .arg(directory.path())
         .output()
         .expect("it starts");
     assert!(
@@ -34,7 +34,7 @@ fn a_short_bulk_produce_of_all_systems_has_every_figure_and_is_verified() {
         "{}",
         String::from_utf8_lossy(&output.stderr)
     );
-    let results = read(&folder.path().join("benchmarks/results.json"));
+    let results = read(&directory.path().join("benchmarks/results.json"));
     let results: Value = serde_json::from_str(&results).expect("it is JSON");
     let rows = results["scenarios"]["S1"]["rows"]
         .as_array()
@@ -47,17 +47,17 @@ fn a_short_bulk_produce_of_all_systems_has_every_figure_and_is_verified() {
         assert!(
             row["verified"]
                 .as_str()
-                .is_some_and(|said| said.starts_with("count")),
+                .is_some_and(|text| text.starts_with("count")),
             "{row}"
         );
-        for figure in FIGURES {
-            let value = row["samples"][0][figure].as_f64();
-            assert!(value.is_some_and(|value| 0.0 < value), "{system}: {figure}");
+        for metric in METRICS {
+            let value = row["samples"][0][metric].as_f64();
+            assert!(value.is_some_and(|value| 0.0 < value), "{system}: {metric}");
         }
     }
-    let document = read(&folder.path().join("benchmarks.md"));
+    let document = read(&directory.path().join("benchmarks.md"));
     assert!(document.contains("[S1: Bulk produce]"), "{document}");
-    let plot = read(&folder.path().join("benchmarks/S1.svg"));
+    let plot = read(&directory.path().join("benchmarks/S1.svg"));
     assert!(plot.contains("Headwater, replicated"), "{plot}");
 }
 

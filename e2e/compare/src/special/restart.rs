@@ -1,19 +1,19 @@
 //! Restart time of a server with a log, after a graceful stop and after a kill.
 
 use crate::bench::Bench;
-use crate::figures::{Figure, Sample};
+use crate::metrics::{Metric, Sample};
 use crate::rounds::{Outcome, Rounds};
-use crate::systems::{Class, EVERYBODY, System, Who};
+use crate::systems::{ALL_SYSTEMS, Class, System, SystemKind};
 use crate::work::{BULK, Work};
 
 /// Measures each system on a dedicated server with 1 GiB. NATS runs only unsynced, because a synced
 /// GiB takes it half an hour.
 pub(crate) fn restart(bench: &mut Bench, rounds: &mut Rounds) {
     for class in [Class::Unsynced, Class::Fsynced] {
-        for who in EVERYBODY {
-            if (who, class) != (Who::Nats, Class::Fsynced) {
-                rounds.measure(who.subject(class), || {
-                    away(bench, &mut *who.start(bench.tools(), class)?, class)
+        for kind in ALL_SYSTEMS {
+            if (kind, class) != (SystemKind::Nats, Class::Fsynced) {
+                rounds.measure(kind.subject(class), || {
+                    measure_restart(bench, &mut *kind.start(bench.tools(), class)?, class)
                 });
             }
         }
@@ -24,7 +24,7 @@ pub(crate) fn restart(bench: &mut Bench, rounds: &mut Rounds) {
 /// directories.
 const TOPIC: &str = "kept";
 
-fn away(bench: &Bench, system: &mut dyn System, class: Class) -> Outcome {
+fn measure_restart(bench: &Bench, system: &mut dyn System, class: Class) -> Outcome {
     let Work::Bulk(bulk) = bench.scaled(Work::Bulk(BULK)) else {
         unreachable!("scaling changes counts only");
     };
@@ -35,8 +35,8 @@ fn away(bench: &Bench, system: &mut dyn System, class: Class) -> Outcome {
     let after_stop = system.restart(TOPIC, false)?;
     let verified = system.verify_and_delete(TOPIC, bulk.records)?;
     let sample = Sample::from([
-        (Figure::RestartAfterStopSeconds, after_stop.as_secs_f64()),
-        (Figure::RestartAfterKillSeconds, after_kill.as_secs_f64()),
+        (Metric::RestartAfterStopSeconds, after_stop.as_secs_f64()),
+        (Metric::RestartAfterKillSeconds, after_kill.as_secs_f64()),
     ]);
     Ok((sample, verified))
 }

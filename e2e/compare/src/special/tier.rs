@@ -12,9 +12,9 @@ use headwater_e2e::{BUCKET, BrokerOptions, Versitygw};
 use serde_json::Value;
 
 use crate::bench::Bench;
-use crate::figures::{Figure, Sample};
+use crate::metrics::{Metric, Sample};
 use crate::process::{LOAD_CPU, move_to_load_cpu, on_server_cpu, output};
-use crate::rounds::{Outcome, Rounds, caught};
+use crate::rounds::{Outcome, Rounds, catch_panic};
 use crate::systems::Headwater;
 use crate::tools::Tools;
 use crate::work::BULK;
@@ -28,7 +28,7 @@ const COLD: &str = "cold";
 const HOT: &str = "hot";
 
 /// Maximum time to upload all segments.
-const PATIENCE: Duration = Duration::from_secs(600);
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// The S3 operations that write, which object stores charge the most for.
 const S3_WRITES: [&str; 4] = [
@@ -40,13 +40,13 @@ const S3_WRITES: [&str; 4] = [
 
 /// Measures uploads and cold reads on a directory, with one and with four partitions.
 pub(crate) fn tier(bench: &mut Bench, rounds: &mut Rounds) {
-    beside_floor(bench, rounds, || Ok(None));
+    compare_with_floor(bench, rounds, || Ok(None));
 }
 
 /// Like `tier`, on a real S3 server that shares the load core.
 pub(crate) fn tier_s3(bench: &mut Bench, rounds: &mut Rounds) {
     let program = Tools::versitygw();
-    beside_floor(bench, rounds, || {
+    compare_with_floor(bench, rounds, || {
         let program = program.as_ref().map_err(|error| anyhow!("{error:#}"))?;
         // Each server starts with an empty bucket.
         let server = Versitygw::run(program);
@@ -56,7 +56,7 @@ pub(crate) fn tier_s3(bench: &mut Bench, rounds: &mut Rounds) {
 }
 
 /// Measures Headwater and plain opendal, each with its own store.
-fn beside_floor(
+fn compare_with_floor(
     bench: &mut Bench,
     rounds: &mut Rounds,
     store: impl Fn() -> Result<Option<Versitygw>>,
@@ -65,26 +65,26 @@ fn beside_floor(
     let bytes = (BYTES / bench.divisor()).max(8 * SEGMENT_BYTES);
     for partitions in [1, 4] {
         rounds.measure(&subject(partitions), || {
-            tiered(partitions, bytes, SEGMENT_BYTES, store()?.as_ref())
+            measure_tier(partitions, bytes, SEGMENT_BYTES, store()?.as_ref())
         });
         let Some(floors) = bench.floors() else {
             continue;
         };
         let mut over_a_socket = None;
         rounds.measure(&format!("floor: opendal, {partitions} at once"), || {
-            let report = alone(floors, partitions, bytes, store()?.as_ref())?;
+            let report = run_floor(floors, partitions, bytes, store()?.as_ref())?;
             let rate = |name: &str| report[name].as_f64().context("no rate in a report");
             over_a_socket = Some(rate("socket_mib_per_second")?);
             let sample = Sample::from([
-                (Figure::UploadMibPerSecond, rate("write_mib_per_second")?),
-                (Figure::ColdReadMibPerSecond, rate("read_mib_per_second")?),
+                (Metric::UploadMibPerSecond, rate("write_mib_per_second")?),
+                (Metric::ColdReadMibPerSecond, rate("read_mib_per_second")?),
             ]);
             Ok((sample, "CRC of each object"))
         });
         let subject = format!("floor: opendal over a socket, {partitions} at once");
         rounds.measure(&subject, || {
             let rate = over_a_socket.context("there are no objects")?;
-            let sample = Sample::from([(Figure::ColdReadMibPerSecond, rate)]);
+            let sample = Sample::from([(Metric::ColdReadMibPerSecond, rate)]);
             Ok((sample, "by its reader: CRC of each MiB"))
         });
     }
@@ -97,7 +97,7 @@ pub(crate) fn requests(bench: &mut Bench, rounds: &mut Rounds) {
         let partitions = (partitions / bench.divisor()).max(1);
         let bytes = (BYTES / bench.divisor()).max(partitions * segment_bytes * 3 / 2);
         rounds.measure(&subject(partitions), || {
-            tiered(partitions, bytes, segment_bytes, None)
+            measure_tier(partitions, bytes, segment_bytes, None)
         });
     }
 }
@@ -107,11 +107,11 @@ pub(crate) fn requests(bench: &mut Bench, rounds: &mut Rounds) {
 pub(crate) fn isolation(bench: &mut Bench, rounds: &mut Rounds) {
     let bytes = (BYTES / bench.divisor()).max(8 * SEGMENT_BYTES);
     let duration = format!("{}s", bench.count(8));
-    rounds.touch_nothing();
-    let cold_and_hot = caught(|| {
+    rounds.disable_memory_touching();
+    let cold_and_hot = catch_panic(|| {
         let scratch = tempfile::tempdir()?;
-        let headwater = filled(scratch.path(), 4, bytes, SEGMENT_BYTES, None)?;
-        settle(&headwater)?;
+        let headwater = start_with_backlog(scratch.path(), 4, bytes, SEGMENT_BYTES, None)?;
+        wait_until_tiered(&headwater)?;
         let hot = ["topic", "create", HOT, "--partitions", "4"];
         headwater.command(&[&hot[..], &["--tiering=false"]].concat())?;
         fill(&headwater, HOT, bytes, BULK.batch_bytes)?;
@@ -129,7 +129,7 @@ pub(crate) fn isolation(bench: &mut Bench, rounds: &mut Rounds) {
                 .map_err(|error| anyhow!("{error:#}"))?;
             let sample = match topic {
                 None => produce(headwater, &duration),
-                Some(topic) => produce_beside(headwater, &duration, topic),
+                Some(topic) => produce_during_reads(headwater, &duration, topic),
             };
             Ok((sample?, ""))
         });
@@ -137,7 +137,7 @@ pub(crate) fn isolation(bench: &mut Bench, rounds: &mut Rounds) {
 }
 
 /// Measures produce latency while a reader repeatedly consumes `topic` from the start.
-fn produce_beside(headwater: &Headwater, duration: &str, topic: &str) -> Result<Sample> {
+fn produce_during_reads(headwater: &Headwater, duration: &str, topic: &str) -> Result<Sample> {
     let stop = AtomicBool::new(false);
     thread::scope(|threads| {
         let reader = threads.spawn(|| -> Result<()> {
@@ -161,21 +161,26 @@ fn produce(headwater: &Headwater, duration: &str) -> Result<Sample> {
         latency.context("no latency in the report")
     };
     Ok(Sample::from([
-        (Figure::P50Us, latency("p50")?),
-        (Figure::P99Us, latency("p99")?),
+        (Metric::P50Us, latency("p50")?),
+        (Metric::P99Us, latency("p99")?),
     ]))
 }
 
 /// Fills a topic on a broker without a tier, restarts it with one, and measures the upload and the
 /// cold read.
-fn tiered(partitions: u64, bytes: u64, segment_bytes: u64, server: Option<&Versitygw>) -> Outcome {
+fn measure_tier(
+    partitions: u64,
+    bytes: u64,
+    segment_bytes: u64,
+    server: Option<&Versitygw>,
+) -> Outcome {
     let scratch = tempfile::tempdir()?;
-    let headwater = filled(scratch.path(), partitions, bytes, segment_bytes, server)?;
+    let headwater = start_with_backlog(scratch.path(), partitions, bytes, segment_bytes, server)?;
     // Uploads start before the broker is ready.
     let opened = Instant::now() - headwater.broker.started_in();
-    let uploaded = settle(&headwater)?;
+    let uploaded = wait_until_tiered(&headwater)?;
     let mib = |bytes: u64| bytes as f64 / f64::from(1 << 20);
-    let up = mib(uploaded) / opened.elapsed().as_secs_f64();
+    let upload_rate = mib(uploaded) / opened.elapsed().as_secs_f64();
     let writes = match server {
         None => writes(&headwater),
         Some(server) => s3_writes(server),
@@ -183,9 +188,9 @@ fn tiered(partitions: u64, bytes: u64, segment_bytes: u64, server: Option<&Versi
     let writes = writes * (1_u64 << 30) as f64 / uploaded as f64;
     let read = read_all(&headwater, COLD)?;
     let sample = Sample::from([
-        (Figure::UploadMibPerSecond, up),
-        (Figure::ColdReadMibPerSecond, read),
-        (Figure::WritesPerGib, writes),
+        (Metric::UploadMibPerSecond, upload_rate),
+        (Metric::ColdReadMibPerSecond, read),
+        (Metric::WritesPerGib, writes),
     ]);
     Ok((sample, "count; CRC of each batch, by the SDK"))
 }
@@ -198,7 +203,7 @@ fn subject(partitions: u64) -> String {
 }
 
 /// Fills a data directory using a broker without a tier, then starts a broker with a tier on it.
-fn filled(
+fn start_with_backlog(
     scratch: &Path,
     partitions: u64,
     bytes: u64,
@@ -206,23 +211,23 @@ fn filled(
     server: Option<&Versitygw>,
 ) -> Result<Headwater> {
     let data_dir = Some(scratch.join("data"));
-    let mut without = Headwater::start(BrokerOptions {
+    let mut untiered = Headwater::start(BrokerOptions {
         data_dir: data_dir.clone(),
         ..BrokerOptions::default()
     });
     let (partitions, segment) = (partitions.to_string(), segment_bytes.to_string());
     let create = ["topic", "create", COLD, "--partitions", &partitions];
-    without.command(&[&create[..], &["--segment-bytes", &segment]].concat())?;
+    untiered.command(&[&create[..], &["--segment-bytes", &segment]].concat())?;
     // Use several batches per segment. A batch that is larger than a segment gets its own, which
     // stays open.
     fill(
-        &without,
+        &untiered,
         COLD,
         bytes,
         (segment_bytes / 4).min(BULK.batch_bytes),
     )?;
-    without.broker.stop();
-    drop(without);
+    untiered.broker.stop();
+    drop(untiered);
     let mut settings = vec![
         "tier.commit_interval=250ms".to_owned(),
         "storage.retention_check_interval=100ms".to_owned(),
@@ -230,12 +235,12 @@ fn filled(
     match server {
         None => settings.push(format!("tier.url=fs://{}", scratch.join("tier").display())),
         Some(server) => {
-            let folder = scratch.join("credentials");
-            fs::create_dir(&folder)?;
-            fs::write(folder.join("access_key_id"), &server.root().access)?;
-            fs::write(folder.join("secret_access_key"), &server.root().secret)?;
+            let directory = scratch.join("credentials");
+            fs::create_dir(&directory)?;
+            fs::write(directory.join("access_key_id"), &server.root().access)?;
+            fs::write(directory.join("secret_access_key"), &server.root().secret)?;
             settings.push(format!("tier.url={}", server.url("compare")));
-            settings.push(format!("tier.credentials_dir={}", folder.display()));
+            settings.push(format!("tier.credentials_dir={}", directory.display()));
             // If the tier shares the broker's disk, local copies are deleted as early as possible.
             // With S3, local retention decides.
             settings.push("topics.local_retention_time=0s".to_owned());
@@ -258,10 +263,10 @@ fn fill(headwater: &Headwater, topic: &str, bytes: u64, batch_bytes: u64) -> Res
 
 /// Waits until all sealed segments are uploaded and their local copies deleted. Returns the tiered
 /// bytes.
-fn settle(headwater: &Headwater) -> Result<u64> {
-    let deadline = Instant::now() + PATIENCE;
+fn wait_until_tiered(headwater: &Headwater) -> Result<u64> {
+    let deadline = Instant::now() + UPLOAD_TIMEOUT;
     loop {
-        let asked = Instant::now();
+        let poll_start = Instant::now();
         let status = headwater.command(&["tier", "status"])?;
         let partitions = status["partitions"]
             .as_array()
@@ -269,16 +274,16 @@ fn settle(headwater: &Headwater) -> Result<u64> {
         let sum =
             |name: &str| -> u64 { partitions.iter().filter_map(|one| one[name].as_u64()).sum() };
         // A partition that has not filled a segment has nothing in the tier.
-        let gone = partitions.iter().all(|one| {
+        let local_copies_deleted = partitions.iter().all(|one| {
             let tier_end = one.get("tier_end_offset");
             tier_end.is_none_or(|end| *end == one["local_start_offset"])
         });
-        if sum("backlog_segments") == 0 && sum("tiered_bytes") > 0 && gone {
+        if sum("backlog_segments") == 0 && sum("tiered_bytes") > 0 && local_copies_deleted {
             return Ok(sum("tiered_bytes"));
         }
         ensure!(Instant::now() < deadline, "not settled: {}", status["tier"]);
         // The response is large with many partitions, and polling must not distort the measurement.
-        thread::sleep(Duration::from_millis(50).max(4 * asked.elapsed()));
+        thread::sleep(Duration::from_millis(50).max(4 * poll_start.elapsed()));
     }
 }
 
@@ -293,7 +298,7 @@ fn read_all(headwater: &Headwater, topic: &str) -> Result<f64> {
 
 /// Runs the opendal floor on the server core, like the broker. Its reader runs on the load core,
 /// like the consumer.
-fn alone(floors: &Path, at_once: u64, bytes: u64, server: Option<&Versitygw>) -> Result<Value> {
+fn run_floor(floors: &Path, at_once: u64, bytes: u64, server: Option<&Versitygw>) -> Result<Value> {
     let mut floor = on_server_cpu(floors);
     floor
         .args(["store", "--bytes", &bytes.to_string()])
@@ -321,11 +326,11 @@ fn s3_writes(server: &Versitygw) -> f64 {
 /// Counts the objects and manifests that the broker wrote.
 fn writes(headwater: &Headwater) -> f64 {
     let page = headwater.broker.http_get("/metrics").unwrap_or_default();
-    let made = |operation: &str| -> f64 {
+    let requests = |operation: &str| -> f64 {
         let name = format!("headwater_tier_requests_total{{operation=\"{operation}\"}}");
         let line = page.lines().find_map(|line| line.strip_prefix(&name));
         line.and_then(|rest| rest.trim().parse().ok())
             .unwrap_or_default()
     };
-    made("create") + made("put")
+    requests("create") + requests("put")
 }

@@ -11,8 +11,8 @@ use headwater_e2e::{Broker, BrokerOptions, Program};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::{Bulk, Class, Paced, Records, System, Told};
-use crate::process::{LOAD_PATIENCE, SERVER_CPU, on_load_cpu, output};
+use super::{Bulk, Class, LoadReport, Paced, Records, System};
+use crate::process::{LOAD_TIMEOUT, SERVER_CPU, on_load_cpu, output};
 
 /// A running broker, optionally with the rest of its cluster.
 pub(crate) struct Headwater {
@@ -61,15 +61,15 @@ impl Headwater {
         Ok(serde_json::from_str(&printed).unwrap_or_default())
     }
 
-    fn perf(&self, what: &str, topic: &str, arguments: &[String]) -> Result<Told> {
-        let mut words = vec!["perf", what, "--topic", topic];
-        words.extend(arguments.iter().map(String::as_str));
-        report(&self.command(&words)?)
+    fn perf(&self, subcommand: &str, topic: &str, arguments: &[String]) -> Result<LoadReport> {
+        let mut args = vec!["perf", subcommand, "--topic", topic];
+        args.extend(arguments.iter().map(String::as_str));
+        report(&self.command(&args)?)
     }
 
     /// Reads all records of a topic, then deletes it. The SDK verifies each batch's CRC.
     fn read_back_and_delete(&self, topic: &str, records: Records) -> Result<()> {
-        within_patience(async {
+        block_on_with_timeout(async {
             let client = self.broker.client().await;
             let consumer = client.consumer().topic(topic, Position::Earliest);
             let mut consumer = consumer.until_latest(true).build().await?;
@@ -113,37 +113,37 @@ impl System for Headwater {
             durability: Some(durability as i32),
             ..TopicConfig::default()
         };
-        within_patience(async {
+        block_on_with_timeout(async {
             let admin = self.broker.client().await.admin();
             admin.create_topic(topic, partitions, config, false).await?;
             Ok(())
         })
     }
 
-    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<Told> {
+    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<LoadReport> {
         let linger = format!("{}ms", bulk.linger_ms);
         let batch = format!("{}B", bulk.batch_bytes);
-        let mut arguments = counted(bulk.records);
-        arguments.extend(words(&["--batch-size", &batch, "--linger", &linger]));
+        let mut arguments = record_arguments(bulk.records);
+        arguments.extend(to_strings(&["--batch-size", &batch, "--linger", &linger]));
         self.perf("produce", topic, &arguments)
     }
 
-    fn drain(&mut self, topic: &str, _: Records) -> Result<Told> {
+    fn drain(&mut self, topic: &str, _: Records) -> Result<LoadReport> {
         self.perf("consume", topic, &[])
     }
 
-    fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<Told> {
-        let mut arguments = counted(records);
-        arguments.extend(words(&["--in-flight", "1"]));
+    fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<LoadReport> {
+        let mut arguments = record_arguments(records);
+        arguments.extend(to_strings(&["--in-flight", "1"]));
         self.perf("produce", topic, &arguments)
     }
 
-    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<Told> {
+    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<LoadReport> {
         let warm_up_ms = paced.warm_up * 1000 / paced.per_second;
         self.perf(
             "e2e",
             topic,
-            &words(&[
+            &to_strings(&[
                 "--count",
                 &paced.records.count.to_string(),
                 "--record-size",
@@ -179,21 +179,21 @@ impl System for Headwater {
 }
 
 /// Runs an SDK call with the same timeout as external programs.
-fn within_patience(work: impl Future<Output = Result<()>>) -> Result<()> {
+fn block_on_with_timeout(work: impl Future<Output = Result<()>>) -> Result<()> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     runtime.enable_all().build()?.block_on(async {
-        let work = tokio::time::timeout(LOAD_PATIENCE, work).await;
+        let work = tokio::time::timeout(LOAD_TIMEOUT, work).await;
         work.context("the broker did not respond in time")?
     })
 }
 
-fn words(words: &[&str]) -> Vec<String> {
-    words.iter().map(ToString::to_string).collect()
+fn to_strings(to_strings: &[&str]) -> Vec<String> {
+    to_strings.iter().map(ToString::to_string).collect()
 }
 
-fn counted(records: Records) -> Vec<String> {
+fn record_arguments(records: Records) -> Vec<String> {
     let (count, bytes) = (records.count.to_string(), format!("{}B", records.bytes));
-    words(&[
+    to_strings(&[
         "--count",
         &count,
         "--record-size",
@@ -204,9 +204,9 @@ fn counted(records: Records) -> Vec<String> {
 }
 
 /// Parses the report of `headwater perf`.
-fn report(report: &Value) -> Result<Told> {
+fn report(report: &Value) -> Result<LoadReport> {
     let latency = |name: &str| report["latency_us"][name].as_f64();
-    Ok(Told {
+    Ok(LoadReport {
         records: report["records"]
             .as_u64()
             .context("the report has no record count")?,
@@ -224,15 +224,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_report_of_perf_is_understood() {
+    fn a_perf_report_is_parsed() {
         let printed = r#"{"kind": "produce", "topic": "t", "partitions": 1, "record_bytes": 1024,
             "setup": "acks all", "records": 1000, "bytes": 1024000, "elapsed_s": 0.5,
             "records_per_s": 2000.0, "mib_per_s": 1.95, "latency_us": {"samples": 63, "mean": 1.0,
             "p50": 2.5, "p90": 3.0, "p99": 4.5, "p999": 5.5, "p9999": 6.0, "max": 7.0}}"#;
-        let told = report(&serde_json::from_str(printed).unwrap()).unwrap();
-        assert_eq!((told.records, told.seconds), (1000, 0.5));
+        let load_report = report(&serde_json::from_str(printed).unwrap()).unwrap();
+        assert_eq!((load_report.records, load_report.seconds), (1000, 0.5));
         assert_eq!(
-            (told.p50_us, told.p99_us, told.p999_us),
+            (load_report.p50_us, load_report.p99_us, load_report.p999_us),
             (Some(2.5), Some(4.5), Some(5.5))
         );
     }

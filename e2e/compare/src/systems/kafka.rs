@@ -11,9 +11,9 @@ use headwater_e2e::{Process, free_port};
 use headwater_wait::Wait;
 use tempfile::TempDir;
 
-use super::{Bulk, Class, Paced, Records, System, Told, told};
+use super::{Bulk, Class, LoadReport, Paced, Records, System, parse_report};
 use crate::process::{
-    Hung, LOAD_PATIENCE, end, on_load_cpu, on_server_cpu, output, start, until_it_serves,
+    Hung, LOAD_TIMEOUT, on_load_cpu, on_server_cpu, output, start, terminate, wait_until_serving,
 };
 use crate::tools::Tools;
 
@@ -34,14 +34,14 @@ const JVM: &[&str] = &[
 const CLUSTER_ID: &str = "aGVhZHdhdGVyLWNvbXBhcg";
 
 /// Maximum time for a deleted topic's files to be removed.
-const DELETION_PATIENCE: Duration = Duration::from_secs(120);
+const DELETION_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// A combined broker and controller node.
 struct Node {
     id: usize,
     port: u16,
     controller_port: u16,
-    folder: TempDir,
+    directory: TempDir,
 }
 
 /// A Kafka cluster.
@@ -57,20 +57,20 @@ impl Node {
             id,
             port: free_port(),
             controller_port: free_port(),
-            folder: tempfile::tempdir()?,
+            directory: tempfile::tempdir()?,
         })
     }
 
     fn properties(&self) -> PathBuf {
-        self.folder.path().join("server.properties")
+        self.directory.path().join("server.properties")
     }
 
     fn log(&self) -> PathBuf {
-        self.folder.path().join("log")
+        self.directory.path().join("log")
     }
 
     fn data(&self) -> PathBuf {
-        self.folder.path().join("data")
+        self.directory.path().join("data")
     }
 
     /// Writes the configuration and formats the storage. Uses Kafka's defaults, which leave fsync
@@ -148,7 +148,7 @@ impl Kafka {
         self.processes = self.nodes.iter().map(server).collect::<Result<_>>()?;
         for (node, process) in self.nodes.iter().zip(&mut self.processes) {
             let command = node.server(&self.class_path);
-            until_it_serves(process, &command, &node.log(), node.port)?;
+            wait_until_serving(process, &command, &node.log(), node.port)?;
         }
         Ok(())
     }
@@ -175,20 +175,20 @@ impl Kafka {
     /// Waits for background deletion to finish, so that its cost is not attributed to the next
     /// subject.
     fn wait_until_deleted(&self, topic: &str) -> Result<()> {
-        let of_topic = format!("{topic}-");
-        let is_left = || -> Result<bool> {
+        let prefix = format!("{topic}-");
+        let has_files = || -> Result<bool> {
             for node in &self.nodes {
                 for entry in fs::read_dir(node.data())? {
-                    if entry?.file_name().to_string_lossy().starts_with(&of_topic) {
+                    if entry?.file_name().to_string_lossy().starts_with(&prefix) {
                         return Ok(true);
                     }
                 }
             }
             Ok(false)
         };
-        let wait = Wait::up_to(DELETION_PATIENCE).every_ms(100);
+        let wait = Wait::up_to(DELETION_TIMEOUT).every_ms(100);
         // An I/O error ends the wait too.
-        wait.try_until_blocking(&format!("{topic} is deleted"), || match is_left() {
+        wait.try_until_blocking(&format!("{topic} is deleted"), || match has_files() {
             Ok(true) => None,
             done => Some(done.map(drop)),
         })?
@@ -196,29 +196,37 @@ impl Kafka {
 
     /// Adds to a hung load's error how many records the server has. All acknowledged records are
     /// among them.
-    fn how_far(&self, error: Error, topic: &str, records: Records) -> Error {
-        let count = || told(&self.aside("count", topic, &[])?);
+    fn with_progress(&self, error: Error, topic: &str, records: Records) -> Error {
+        let count = || parse_report(&self.load_unpinned("count", topic, &[])?);
         match error.is::<Hung>().then(count) {
-            Some(Ok(Told { records: came, .. })) => {
-                error.context(format!("hung: {came} of {} records arrived", records.count))
-            }
+            Some(Ok(LoadReport {
+                records: stored, ..
+            })) => error.context(format!(
+                "hung: {stored} of {} records arrived",
+                records.count
+            )),
             _ => error,
         }
     }
 
     /// Runs the custom `Load` program.
     fn load(&self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Result<String> {
-        self.tool("Load", &self.words(command, topic, arguments))
+        self.tool("Load", &self.load_arguments(command, topic, arguments))
     }
 
     /// Like `load`, for steps that are not measured. Unpinned, because a JVM starts in half the
     /// time on both cores.
-    fn aside(&self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Result<String> {
-        let words = self.words(command, topic, arguments);
+    fn load_unpinned(
+        &self,
+        command: &str,
+        topic: &str,
+        arguments: &[(&str, u64)],
+    ) -> Result<String> {
+        let words = self.load_arguments(command, topic, arguments);
         self.java(Command::new("java"), "Load", &words)
     }
 
-    fn words(&self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Vec<String> {
+    fn load_arguments(&self, command: &str, topic: &str, arguments: &[(&str, u64)]) -> Vec<String> {
         let server = self.server();
         let mut words: Vec<String> = [command, "server", &server, "topic", topic]
             .map(str::to_owned)
@@ -232,7 +240,7 @@ impl Kafka {
 
 /// Equal to the load timeout, five times the client's default. With the default, batches expire
 /// when each partition's file is synced separately.
-const DELIVERY_TIMEOUT_MS: u128 = LOAD_PATIENCE.as_millis();
+const DELIVERY_TIMEOUT_MS: u128 = LOAD_TIMEOUT.as_millis();
 
 impl System for Kafka {
     fn pids(&self) -> Vec<u32> {
@@ -244,10 +252,10 @@ impl System for Kafka {
         if class == Class::Fsynced {
             arguments.push(("flush-messages", 1));
         }
-        self.aside("create", topic, &arguments).map(drop)
+        self.load_unpinned("create", topic, &arguments).map(drop)
     }
 
-    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<Told> {
+    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<LoadReport> {
         let Bulk {
             records,
             batch_bytes,
@@ -264,10 +272,10 @@ impl System for Kafka {
         );
         let arguments: Vec<String> = arguments.split(' ').map(str::to_owned).collect();
         let printed = self.tool("org.apache.kafka.tools.ProducerPerformance", &arguments);
-        producer_performance(&printed.map_err(|error| self.how_far(error, topic, *records))?)
+        producer_performance(&printed.map_err(|error| self.with_progress(error, topic, *records))?)
     }
 
-    fn drain(&mut self, topic: &str, records: Records) -> Result<Told> {
+    fn drain(&mut self, topic: &str, records: Records) -> Result<LoadReport> {
         let arguments = format!(
             "--bootstrap-server {} --topic {topic} --num-records {}",
             self.server(),
@@ -277,30 +285,30 @@ impl System for Kafka {
         consumer_performance(&self.tool("org.apache.kafka.tools.ConsumerPerformance", &arguments)?)
     }
 
-    fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<Told> {
+    fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<LoadReport> {
         let arguments = [
             ("records", records.count),
             ("warm-up", 0),
             ("record-bytes", records.bytes),
         ];
-        told(&self.load("one-at-a-time", topic, &arguments)?)
+        parse_report(&self.load("one-at-a-time", topic, &arguments)?)
     }
 
-    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<Told> {
+    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<LoadReport> {
         let mut arguments = paced.arguments();
         arguments.push(("linger-ms", paced.linger_ms));
-        told(&self.load("paced", topic, &arguments)?)
+        parse_report(&self.load("paced", topic, &arguments)?)
     }
 
     fn verify_and_delete(&mut self, topic: &str, records: Records) -> Result<&'static str> {
-        self.aside("verify", topic, &records.verify_arguments())?;
+        self.load_unpinned("verify", topic, &records.verify_arguments())?;
         self.wait_until_deleted(topic)?;
         Ok("count, offsets, CRC of each batch")
     }
 
     fn restart(&mut self, topic: &str, kill: bool) -> Result<Duration> {
         for process in &mut self.processes {
-            end(process, kill)?;
+            terminate(process, kill)?;
         }
         let started = Instant::now();
         self.serve()?;
@@ -313,7 +321,7 @@ impl System for Kafka {
 /// Parses the last line of ProducerPerformance: `300000 records sent, 26922.731760 records/sec
 /// (26.29 MB/sec), 823.94 ms avg latency, 2234.00 ms max latency, 854 ms 50th, 1054 ms 95th, 1067
 /// ms 99th, 1080 ms 99.9th.`
-fn producer_performance(printed: &str) -> Result<Told> {
+fn producer_performance(printed: &str) -> Result<LoadReport> {
     let line = printed
         .lines()
         .rfind(|line| line.contains(" 99.9th"))
@@ -326,7 +334,7 @@ fn producer_performance(printed: &str) -> Result<Told> {
     };
     let records = before(" records sent")?;
     let us = |unit| before(unit).map(|ms| Some(ms * 1e3));
-    Ok(Told {
+    Ok(LoadReport {
         records: records as u64,
         seconds: records / before(" records/sec")?,
         p50_us: us(" ms 50th")?,
@@ -336,7 +344,7 @@ fn producer_performance(printed: &str) -> Result<Told> {
 }
 
 /// Parses the comma-separated header and values that ConsumerPerformance prints.
-fn consumer_performance(printed: &str) -> Result<Told> {
+fn consumer_performance(printed: &str) -> Result<LoadReport> {
     let mut lines = printed.lines();
     let names = lines
         .find(|line| line.starts_with("start.time"))
@@ -352,11 +360,11 @@ fn consumer_performance(printed: &str) -> Result<Told> {
             .with_context(|| format!("no {wanted} in {names}"))?;
         Ok(value.parse()?)
     };
-    Ok(Told {
+    Ok(LoadReport {
         records: column("data.consumed.in.nMsg")? as u64,
         // Excludes the time to join the group.
         seconds: column("fetch.time.ms")? / 1e3,
-        ..Told::default()
+        ..LoadReport::default()
     })
 }
 
@@ -365,29 +373,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_producer_performance_prints_is_understood() {
+    fn producer_performance_output_is_parsed() {
         let printed = "\
 75608 records sent, 15106.5 records/sec (14.75 MB/sec), 721.7 ms avg latency, 2234.0 ms max latency.
 182159 records sent, 36315.6 records/sec (35.46 MB/sec), 848.7 ms avg latency, 1093.0 ms max latency.
 300000 records sent, 26922.731760 records/sec (26.29 MB/sec), 823.94 ms avg latency, 2234.00 ms max latency, 854 ms 50th, 1054 ms 95th, 1067 ms 99th, 1080 ms 99.9th.
 ";
-        let told = producer_performance(printed).unwrap();
-        assert_eq!(told.records, 300_000);
-        assert!((told.seconds - 300_000.0 / 26_922.731_760).abs() < 1e-9);
-        assert_eq!(told.p50_us, Some(854_000.0));
-        assert_eq!(told.p99_us, Some(1_067_000.0));
-        assert_eq!(told.p999_us, Some(1_080_000.0));
+        let load_report = producer_performance(printed).unwrap();
+        assert_eq!(load_report.records, 300_000);
+        assert!((load_report.seconds - 300_000.0 / 26_922.731_760).abs() < 1e-9);
+        assert_eq!(load_report.p50_us, Some(854_000.0));
+        assert_eq!(load_report.p99_us, Some(1_067_000.0));
+        assert_eq!(load_report.p999_us, Some(1_080_000.0));
         assert!(producer_performance("nothing").is_err());
     }
 
     #[test]
-    fn what_consumer_performance_prints_is_understood() {
+    fn consumer_performance_output_is_parsed() {
         let printed = "\
 start.time, end.time, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec
 2026-11-27 22:20:56:084, 2026-11-27 22:21:07:144, 292.9688, 26.4890, 300000, 27124.7740, 3667, 7393, 39.6279, 40578.9260
 ";
-        let told = consumer_performance(printed).unwrap();
-        assert_eq!((told.records, told.seconds), (300_000, 7.393));
+        let load_report = consumer_performance(printed).unwrap();
+        assert_eq!((load_report.records, load_report.seconds), (300_000, 7.393));
         assert!(consumer_performance("start.time\n").is_err());
     }
 }

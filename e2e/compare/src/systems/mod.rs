@@ -32,52 +32,53 @@ const BROKERS: usize = 3;
 
 /// One of the benchmarked systems.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Who {
+pub(crate) enum SystemKind {
     Headwater,
     Kafka,
     Nats,
 }
 
-pub(crate) const EVERYBODY: [Who; 3] = [Who::Headwater, Who::Kafka, Who::Nats];
+pub(crate) const ALL_SYSTEMS: [SystemKind; 3] =
+    [SystemKind::Headwater, SystemKind::Kafka, SystemKind::Nats];
 
 impl Class {
     /// Returns the systems that are measured in this class.
-    pub(crate) fn systems(self) -> &'static [Who] {
+    pub(crate) fn systems(self) -> &'static [SystemKind] {
         match self {
-            Class::Unsynced | Class::Fsynced => &EVERYBODY,
-            Class::Replicated => &[Who::Headwater, Who::Kafka],
+            Class::Unsynced | Class::Fsynced => &ALL_SYSTEMS,
+            Class::Replicated => &[SystemKind::Headwater, SystemKind::Kafka],
         }
     }
 }
 
-impl Who {
+impl SystemKind {
     /// Returns the system's name in tables, for a class.
     pub(crate) fn subject(self, class: Class) -> &'static str {
         match (self, class) {
-            (Who::Headwater, Class::Unsynced) => "Headwater, replicated",
-            (Who::Headwater, Class::Fsynced) => "Headwater, fsync",
-            (Who::Kafka, Class::Unsynced) => "Kafka",
-            (Who::Kafka, Class::Fsynced) => "Kafka, flush.messages=1",
-            (Who::Headwater, Class::Replicated) => "Headwater, 3 brokers",
-            (Who::Kafka, Class::Replicated) => "Kafka, 3 brokers",
-            (Who::Nats, Class::Unsynced) => "NATS",
-            (Who::Nats, Class::Fsynced) => "NATS, sync_interval=always",
-            (Who::Nats, Class::Replicated) => "NATS, 3 servers",
+            (SystemKind::Headwater, Class::Unsynced) => "Headwater, replicated",
+            (SystemKind::Headwater, Class::Fsynced) => "Headwater, fsync",
+            (SystemKind::Kafka, Class::Unsynced) => "Kafka",
+            (SystemKind::Kafka, Class::Fsynced) => "Kafka, flush.messages=1",
+            (SystemKind::Headwater, Class::Replicated) => "Headwater, 3 brokers",
+            (SystemKind::Kafka, Class::Replicated) => "Kafka, 3 brokers",
+            (SystemKind::Nats, Class::Unsynced) => "NATS",
+            (SystemKind::Nats, Class::Fsynced) => "NATS, sync_interval=always",
+            (SystemKind::Nats, Class::Replicated) => "NATS, 3 servers",
         }
     }
 
     /// Starts a new, empty server of this system.
     pub(crate) fn start(self, tools: &Tools, class: Class) -> Result<Box<dyn System>> {
         Ok(match self {
-            Who::Headwater => Box::new(match class {
+            SystemKind::Headwater => Box::new(match class {
                 Class::Replicated => Headwater::start_cluster(BROKERS),
                 _ => Headwater::start(BrokerOptions::default()),
             }),
-            Who::Kafka => Box::new(match class {
+            SystemKind::Kafka => Box::new(match class {
                 Class::Replicated => Kafka::start(tools, BROKERS)?,
                 _ => Kafka::start(tools, 1)?,
             }),
-            Who::Nats => Box::new(Nats::start(tools, class)?),
+            SystemKind::Nats => Box::new(Nats::start(tools, class)?),
         })
     }
 }
@@ -141,7 +142,7 @@ impl Paced {
 
 /// The results that a load generator reports.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize)]
-pub(crate) struct Told {
+pub(crate) struct LoadReport {
     pub(crate) records: u64,
     pub(crate) seconds: f64,
     pub(crate) p50_us: Option<f64>,
@@ -156,17 +157,17 @@ pub(crate) trait System {
     /// Creates a topic, or the closest equivalent.
     fn create(&mut self, topic: &str, partitions: u32, class: Class) -> Result<()>;
 
-    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<Told>;
+    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<LoadReport>;
 
     /// Reads from the start as fast as possible.
-    fn drain(&mut self, topic: &str, records: Records) -> Result<Told>;
+    fn drain(&mut self, topic: &str, records: Records) -> Result<LoadReport>;
 
     /// Sends each record after the previous one is acknowledged.
-    fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<Told>;
+    fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<LoadReport>;
 
     /// Sends at a fixed rate. Latency is from a record's scheduled send time until a reader
     /// receives it.
-    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<Told>;
+    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<LoadReport>;
 
     /// Reads everything back and deletes the topic. Returns a description of what was verified.
     fn verify_and_delete(&mut self, topic: &str, records: Records) -> Result<&'static str>;
@@ -176,7 +177,7 @@ pub(crate) trait System {
 }
 
 /// Parses the report in the last line of a load generator's output.
-fn told(output: &str) -> Result<Told> {
+fn parse_report(output: &str) -> Result<LoadReport> {
     Ok(serde_json::from_str(
         output.trim().lines().last().unwrap_or_default(),
     )?)

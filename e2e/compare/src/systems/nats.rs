@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use headwater_e2e::{Process, free_port};
 
-use super::{Bulk, Class, Paced, Records, System, Told, told};
-use crate::process::{end, on_load_cpu, on_server_cpu, output, serve};
+use super::{Bulk, Class, LoadReport, Paced, Records, System, parse_report};
+use crate::process::{on_load_cpu, on_server_cpu, output, serve, terminate};
 use crate::tools::Tools;
 
 /// Maximum number of messages that `nats bench` has in flight.
@@ -21,7 +21,7 @@ pub(crate) struct Nats {
     process: Process,
     class: Class,
     port: u16,
-    folder: tempfile::TempDir,
+    directory: tempfile::TempDir,
     server: PathBuf,
     command: PathBuf,
     load: PathBuf,
@@ -31,29 +31,29 @@ pub(crate) struct Nats {
 
 impl Nats {
     pub(crate) fn start(tools: &Tools, class: Class) -> Result<Nats> {
-        let folder = tempfile::tempdir()?;
+        let directory = tempfile::tempdir()?;
         let port = free_port();
         let sync_interval = match class {
             // The default.
             Class::Unsynced | Class::Replicated => "2m",
             Class::Fsynced => "always",
         };
-        let store = folder.path().join("data");
+        let store = directory.path().join("data");
         fs::write(
-            folder.path().join("nats.conf"),
+            directory.path().join("nats.conf"),
             format!(
                 "listen: \"127.0.0.1:{port}\"\n\
                  jetstream {{ store_dir: \"{}\", sync_interval: \"{sync_interval}\" }}\n",
                 store.display()
             ),
         )?;
-        let mut command = server(&tools.nats_server, folder.path());
-        let process = serve(&mut command, &folder.path().join("log"), port)?;
+        let mut command = server(&tools.nats_server, directory.path());
+        let process = serve(&mut command, &directory.path().join("log"), port)?;
         Ok(Nats {
             process,
             class,
             port,
-            folder,
+            directory,
             server: tools.nats_server.clone(),
             command: tools.nats.clone(),
             load: tools.nats_load.clone(),
@@ -69,15 +69,21 @@ impl Nats {
         format!("127.0.0.1:{}", self.port)
     }
 
-    fn bench(&self, topic: &str, how: &str, records: Records, more: &[&str]) -> Result<Told> {
+    fn bench(
+        &self,
+        topic: &str,
+        subcommand: &str,
+        records: Records,
+        extra_args: &[&str],
+    ) -> Result<LoadReport> {
         let mut nats = on_load_cpu(&self.command);
         nats.args(["--server", &format!("nats://{}", self.address())])
             .args(["bench", "js"])
-            .args(how.split(' '))
+            .args(subcommand.split(' '))
             .args(["--stream", topic, "--no-progress"])
             .args(["--msgs", &records.count.to_string()])
             .args(["--size", &records.bytes.to_string()])
-            .args(more);
+            .args(extra_args);
         bench_report(&output(&mut nats)?, records.count)
     }
 
@@ -92,9 +98,9 @@ impl Nats {
     }
 }
 
-fn server(program: &std::path::Path, folder: &std::path::Path) -> Command {
+fn server(program: &std::path::Path, directory: &std::path::Path) -> Command {
     let mut command = on_server_cpu(program);
-    command.arg("--config").arg(folder.join("nats.conf"));
+    command.arg("--config").arg(directory.join("nats.conf"));
     command
 }
 
@@ -115,25 +121,30 @@ impl System for Nats {
             .map(drop)
     }
 
-    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<Told> {
-        let most = bulk.partitions.to_string();
-        let mut more = vec!["--batch", IN_FLIGHT];
+    fn bulk(&mut self, topic: &str, bulk: &Bulk) -> Result<LoadReport> {
+        let max_subjects = bulk.partitions.to_string();
+        let mut extra_args = vec!["--batch", IN_FLIGHT];
         if 1 < bulk.partitions {
-            more.extend(["--multisubject", "--multisubjectmax", &most]);
+            extra_args.extend(["--multisubject", "--multisubjectmax", &max_subjects]);
         }
-        self.bench(topic, &format!("pub async {topic}"), bulk.records, &more)
+        self.bench(
+            topic,
+            &format!("pub async {topic}"),
+            bulk.records,
+            &extra_args,
+        )
     }
 
-    fn drain(&mut self, topic: &str, records: Records) -> Result<Told> {
+    fn drain(&mut self, topic: &str, records: Records) -> Result<LoadReport> {
         self.bench(topic, "ordered", records, &[])
     }
 
-    fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<Told> {
+    fn one_at_a_time(&mut self, topic: &str, records: Records) -> Result<LoadReport> {
         self.bench(topic, &format!("pub sync {topic}"), records, &[])
     }
 
-    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<Told> {
-        told(&self.load("paced", topic, &paced.arguments())?)
+    fn paced(&mut self, topic: &str, paced: &Paced) -> Result<LoadReport> {
+        parse_report(&self.load("paced", topic, &paced.arguments())?)
     }
 
     fn verify_and_delete(&mut self, topic: &str, records: Records) -> Result<&'static str> {
@@ -142,10 +153,10 @@ impl System for Nats {
     }
 
     fn restart(&mut self, _: &str, kill: bool) -> Result<Duration> {
-        end(&mut self.process, kill)?;
+        terminate(&mut self.process, kill)?;
         let started = Instant::now();
-        let mut command = server(&self.server, self.folder.path());
-        self.process = serve(&mut command, &self.folder.path().join("log"), self.port)?;
+        let mut command = server(&self.server, self.directory.path());
+        self.process = serve(&mut command, &self.directory.path().join("log"), self.port)?;
         Ok(started.elapsed())
     }
 }
@@ -153,7 +164,7 @@ impl System for Nats {
 /// Parses the last line of `nats bench`: `NATS JetStream asynchronous publisher stats: 35,884
 /// msgs/sec ~ 35 MiB/sec ~ min: 4,365.12us ~ avg: 13,924.96us ~ max: 36,133.76us ~ P50: 13,426.66us
 /// ~ P90: 19,765.77us ~ P99: 29,707.41us ~ P99.9: 36,133.76us`. Consumers report no latencies.
-fn bench_report(printed: &str, records: u64) -> Result<Told> {
+fn bench_report(printed: &str, records: u64) -> Result<LoadReport> {
     let (_, stats) = printed
         .lines()
         .rev()
@@ -165,10 +176,10 @@ fn bench_report(printed: &str, records: u64) -> Result<Told> {
         .next()
         .and_then(|part| part.strip_suffix(" msgs/sec"))
         .with_context(|| format!("no rate in {stats}"))?;
-    let mut told = Told {
+    let mut load_report = LoadReport {
         records,
         seconds: records as f64 / number(rate)?,
-        ..Told::default()
+        ..LoadReport::default()
     };
     for part in parts {
         let Some((name, value)) = part.split_once(": ") else {
@@ -176,13 +187,13 @@ fn bench_report(printed: &str, records: u64) -> Result<Told> {
         };
         let us = value.strip_suffix("us").map(number).transpose()?;
         match name {
-            "P50" => told.p50_us = us,
-            "P99" => told.p99_us = us,
-            "P99.9" => told.p999_us = us,
+            "P50" => load_report.p50_us = us,
+            "P99" => load_report.p99_us = us,
+            "P99.9" => load_report.p999_us = us,
             _ => {}
         }
     }
-    Ok(told)
+    Ok(load_report)
 }
 
 #[cfg(test)]
@@ -190,7 +201,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_nats_bench_prints_is_understood() {
+    fn nats_bench_output_is_parsed() {
         let printed = "\
 22:22:37 Using stream: s1
 22:22:37 [1] Starting JetStream asynchronous publisher, publishing 200,000 messages
@@ -198,16 +209,16 @@ mod tests {
 NATS JetStream asynchronous publisher stats: 35,884 msgs/sec ~ 35 MiB/sec ~ min: 4,365.12us ~ avg: 13,924.96us ~ max: 36,133.76us ~ P50: 13,426.66us ~ P90: 19,765.77us ~ P99: 29,707.41us ~ P99.9: 36,133.76us
 
 ";
-        let told = bench_report(printed, 200_000).unwrap();
-        assert!((told.seconds - 200_000.0 / 35_884.0).abs() < 1e-9);
-        assert_eq!(told.p50_us, Some(13_426.66));
-        assert_eq!(told.p99_us, Some(29_707.41));
-        assert_eq!(told.p999_us, Some(36_133.76));
+        let load_report = bench_report(printed, 200_000).unwrap();
+        assert!((load_report.seconds - 200_000.0 / 35_884.0).abs() < 1e-9);
+        assert_eq!(load_report.p50_us, Some(13_426.66));
+        assert_eq!(load_report.p99_us, Some(29_707.41));
+        assert_eq!(load_report.p999_us, Some(36_133.76));
 
         let reader =
             "NATS JetStream ordered ephemeral consumer stats: 58,810 msgs/sec ~ 57 MiB/sec\n";
-        let told = bench_report(reader, 58_810).unwrap();
-        assert_eq!((told.seconds, told.p50_us), (1.0, None));
+        let load_report = bench_report(reader, 58_810).unwrap();
+        assert_eq!((load_report.seconds, load_report.p50_us), (1.0, None));
         assert!(bench_report("nothing", 1).is_err());
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// A kind of metric. The names are frozen, because `results.json` is compared across commits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Figure {
+pub(crate) enum Metric {
     RecordsPerSecond,
     MibPerSecond,
     P50Us,
@@ -35,46 +35,46 @@ pub(crate) enum Figure {
     StolenPercent,
 }
 
-impl Figure {
+impl Metric {
     /// Returns the column header, including the unit.
     pub(crate) fn title(self) -> &'static str {
         match self {
-            Figure::RecordsPerSecond => "records/s",
-            Figure::MibPerSecond => "MiB/s",
-            Figure::P50Us => "p50, µs",
-            Figure::P99Us => "p99, µs",
-            Figure::P999Us => "p99.9, µs",
-            Figure::CpuUsPerRecord => "server CPU, µs/record",
-            Figure::CpuMsPerMibDelivered => "server CPU, ms/MiB delivered",
-            Figure::CpuSecondsPerGib => "server CPU, s/GiB",
-            Figure::ResidentMib => "RSS, MiB",
-            Figure::ProportionalMib => "PSS, MiB",
-            Figure::IdleMib => "RSS idle, MiB",
-            Figure::BytesPerPartition => "bytes/partition",
-            Figure::BytesPerConnection => "bytes/connection",
-            Figure::Descriptors => "descriptors",
-            Figure::RestartAfterStopSeconds => "start after a stop, s",
-            Figure::RestartAfterKillSeconds => "start after a kill, s",
-            Figure::UploadMibPerSecond => "upload, MiB/s",
-            Figure::ColdReadMibPerSecond => "cold read, MiB/s",
-            Figure::WritesPerGib => "store writes/GiB",
-            Figure::StolenPercent => "stolen by the host, %",
+            Metric::RecordsPerSecond => "records/s",
+            Metric::MibPerSecond => "MiB/s",
+            Metric::P50Us => "p50, µs",
+            Metric::P99Us => "p99, µs",
+            Metric::P999Us => "p99.9, µs",
+            Metric::CpuUsPerRecord => "server CPU, µs/record",
+            Metric::CpuMsPerMibDelivered => "server CPU, ms/MiB delivered",
+            Metric::CpuSecondsPerGib => "server CPU, s/GiB",
+            Metric::ResidentMib => "RSS, MiB",
+            Metric::ProportionalMib => "PSS, MiB",
+            Metric::IdleMib => "RSS idle, MiB",
+            Metric::BytesPerPartition => "bytes/partition",
+            Metric::BytesPerConnection => "bytes/connection",
+            Metric::Descriptors => "descriptors",
+            Metric::RestartAfterStopSeconds => "start after a stop, s",
+            Metric::RestartAfterKillSeconds => "start after a kill, s",
+            Metric::UploadMibPerSecond => "upload, MiB/s",
+            Metric::ColdReadMibPerSecond => "cold read, MiB/s",
+            Metric::WritesPerGib => "store writes/GiB",
+            Metric::StolenPercent => "stolen by the host, %",
         }
     }
 
     /// Returns whether more or less is better.
     pub(crate) fn better(self) -> &'static str {
         match self {
-            Figure::RecordsPerSecond
-            | Figure::MibPerSecond
-            | Figure::UploadMibPerSecond
-            | Figure::ColdReadMibPerSecond => "more",
+            Metric::RecordsPerSecond
+            | Metric::MibPerSecond
+            | Metric::UploadMibPerSecond
+            | Metric::ColdReadMibPerSecond => "more",
             _ => "less",
         }
     }
 
     /// Formats a value with about three significant digits.
-    pub(crate) fn show(self, value: f64) -> String {
+    pub(crate) fn format(self, value: f64) -> String {
         let digits = match value.abs() {
             10_000.0.. => return thousands(value),
             100.0.. => 0,
@@ -87,18 +87,18 @@ impl Figure {
 
 fn thousands(value: f64) -> String {
     let digits = format!("{value:.0}");
-    let mut shown = String::new();
-    for (place, digit) in digits.chars().enumerate() {
-        if 0 < place && (digits.len() - place) % 3 == 0 {
-            shown.push(',');
+    let mut text = String::new();
+    for (index, digit) in digits.chars().enumerate() {
+        if 0 < index && (digits.len() - index) % 3 == 0 {
+            text.push(',');
         }
-        shown.push(digit);
+        text.push(digit);
     }
-    shown
+    text
 }
 
 /// The metrics of one run.
-pub(crate) type Sample = BTreeMap<Figure, f64>;
+pub(crate) type Sample = BTreeMap<Metric, f64>;
 
 /// All runs of one subject.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -116,12 +116,12 @@ pub(crate) struct Row {
 
 impl Row {
     /// Returns the spread of a metric, if every successful run has it.
-    pub(crate) fn values(&self, figure: Figure) -> Option<Spread> {
+    pub(crate) fn values(&self, metric: Metric) -> Option<Spread> {
         let values: Option<Vec<f64>> = self
             .samples
             .iter()
             .filter(|sample| !sample.is_empty())
-            .map(|sample| sample.get(&figure).copied())
+            .map(|sample| sample.get(&metric).copied())
             .collect();
         Spread::of(values?)
     }
@@ -130,9 +130,9 @@ impl Row {
 /// The minimum, median and maximum over several runs.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Spread {
-    pub(crate) least: f64,
+    pub(crate) min: f64,
     pub(crate) median: f64,
-    pub(crate) most: f64,
+    pub(crate) max: f64,
 }
 
 impl Spread {
@@ -147,9 +147,9 @@ impl Spread {
             f64::midpoint(values[middle - 1], values[middle])
         };
         Some(Spread {
-            least,
+            min: least,
             median,
-            most,
+            max: most,
         })
     }
 }
@@ -159,31 +159,31 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_median_is_in_the_middle_or_between_the_two_that_are() {
+    fn the_median_is_the_middle_value_or_the_mean_of_the_middle_two() {
         let spread = Spread::of(vec![3.0, 1.0, 2.0]).unwrap();
-        assert_eq!((spread.least, spread.median, spread.most), (1.0, 2.0, 3.0));
+        assert_eq!((spread.min, spread.median, spread.max), (1.0, 2.0, 3.0));
         assert_eq!(Spread::of(vec![4.0, 1.0]).unwrap().median, 2.5);
         assert_eq!(Spread::of(Vec::new()), None);
     }
 
     #[test]
-    fn a_figure_that_one_run_lacks_has_no_spread_unless_the_run_failed() {
-        let sample = |figures: &[(Figure, f64)]| figures.iter().copied().collect();
+    fn a_metric_missing_from_a_successful_run_has_no_spread() {
+        let sample = |metrics: &[(Metric, f64)]| metrics.iter().copied().collect();
         let row = Row {
             samples: vec![
-                sample(&[(Figure::P50Us, 1.0), (Figure::P99Us, 2.0)]),
+                sample(&[(Metric::P50Us, 1.0), (Metric::P99Us, 2.0)]),
                 sample(&[]),
-                sample(&[(Figure::P50Us, 3.0)]),
+                sample(&[(Metric::P50Us, 3.0)]),
             ],
             ..Row::default()
         };
-        assert_eq!(row.values(Figure::P50Us).unwrap().median, 2.0);
-        assert_eq!(row.values(Figure::P99Us), None);
+        assert_eq!(row.values(Metric::P50Us).unwrap().median, 2.0);
+        assert_eq!(row.values(Metric::P99Us), None);
     }
 
     #[test]
-    fn numbers_are_shown_with_the_digits_that_mean_something() {
-        let shown = [0.123, 12.34, 123.4, 1234.5, 1_234_567.8].map(|x| Figure::P50Us.show(x));
-        assert_eq!(shown, ["0.12", "12.3", "123", "1234", "1,234,568"]);
+    fn numbers_are_formatted_with_significant_digits() {
+        let formatted = [0.123, 12.34, 123.4, 1234.5, 1_234_567.8].map(|x| Metric::P50Us.format(x));
+        assert_eq!(formatted, ["0.12", "12.3", "123", "1234", "1,234,568"]);
     }
 }
