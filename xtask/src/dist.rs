@@ -43,20 +43,20 @@ pub(crate) fn run(arguments: &Dist, repository: &Path) -> Result<()> {
         true => Profile::Release,
         false => Profile::Dist,
     };
-    let tree = tree(programs::binary(Build::Anew(profile), &workspace)?)?;
+    let tree = tree(programs::binary(Build::Run(profile), &workspace)?)?;
     let created = programs::created()?;
     let version = programs::version(&workspace)?;
     let architecture = std::env::consts::ARCH;
 
-    let folder = format!("headwater-{version}-{architecture}-linux");
-    let tarball = gzip(&tree::pack(&tree, &format!("{folder}/"), created)?)?;
+    let directory = format!("headwater-{version}-{architecture}-linux");
+    let tarball = gzip(&tree::pack(&tree, &format!("{directory}/"), created)?)?;
     let package = debian::package(
         &tree,
         &version,
         crate::image::architecture(architecture)?,
         created,
     )?;
-    let files = [(format!("{folder}.tar.gz"), tarball), package];
+    let files = [(format!("{directory}.tar.gz"), tarball), package];
 
     let output = match &arguments.output {
         Some(output) => output.clone(),
@@ -107,18 +107,18 @@ fn tree(binary: Vec<u8>) -> Result<Tree> {
     for (path, text) in texts {
         files.push((path.to_owned(), File::regular(0o644, text)));
     }
-    let mut tree = with_folders(files);
+    let mut tree = with_directories(files);
     crate::licenses::install(&mut tree)?;
     Ok(tree)
 }
 
 /// Builds a tree from the files and their parent directories.
-fn with_folders(files: Vec<(String, File)>) -> Tree {
+fn with_directories(files: Vec<(String, File)>) -> Tree {
     let mut tree = Tree::new();
     for (path, file) in files {
-        let folders = path.match_indices('/').map(|(end, _)| &path[..end]);
-        for folder in folders {
-            tree.entry(folder.to_owned())
+        let directories = path.match_indices('/').map(|(end, _)| &path[..end]);
+        for directory in directories {
+            tree.entry(directory.to_owned())
                 .or_insert_with(|| File::directory(0o755, 0));
         }
         tree.insert(path, file);
@@ -155,9 +155,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_folder_comes_before_what_is_in_it() {
+    fn every_directory_precedes_its_contents() {
         let file = || File::regular(0o644, "");
-        let tree = with_folders(vec![
+        let tree = with_directories(vec![
             ("usr/share/man/a".to_owned(), file()),
             ("etc/b".to_owned(), file()),
         ]);

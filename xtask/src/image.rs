@@ -52,8 +52,8 @@ pub(crate) fn run(arguments: &Image, repository: &Path) -> Result<()> {
         false => Profile::Release,
     };
     let build = match arguments.no_build {
-        true => Build::Earlier(profile),
-        false => Build::Anew(profile),
+        true => Build::Reuse(profile),
+        false => Build::Run(profile),
     };
     let binary = programs::binary(build, &workspace)?;
     let created = programs::created()?;

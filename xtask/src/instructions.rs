@@ -16,7 +16,7 @@ use clap::Args;
 const PATHS: [&str; 5] = ["encode", "verify", "open", "append", "read"];
 
 /// Path of the checked-in baseline.
-const FIGURES: &str = "broker/log/benches/instructions.json";
+const BASELINE_FILE: &str = "broker/log/benches/instructions.json";
 
 /// Allowed relative deviation from the baseline, in either direction. It exceeds the variation
 /// between systems' C libraries.
@@ -31,40 +31,40 @@ pub(crate) struct Instructions {
 }
 
 /// Instruction counts by path.
-type Figures = BTreeMap<String, u64>;
+type Counts = BTreeMap<String, u64>;
 
 /// Counts instructions, then checks or updates the baseline.
 pub(crate) fn run(arguments: &Instructions, repository: &Path) -> Result<()> {
     let program = build()?;
-    let mut counted = Figures::new();
+    let mut counts = Counts::new();
     for path in PATHS {
-        counted.insert(path.to_owned(), count(&program, path)?);
+        counts.insert(path.to_owned(), count(&program, path)?);
     }
-    let file = repository.join(FIGURES);
+    let file = repository.join(BASELINE_FILE);
     if arguments.update {
-        std::fs::write(&file, serde_json::to_string_pretty(&counted)? + "\n")?;
-        println!("written: {FIGURES}");
+        std::fs::write(&file, serde_json::to_string_pretty(&counts)? + "\n")?;
+        println!("written: {BASELINE_FILE}");
         return Ok(());
     }
-    let committed: Figures = serde_json::from_str(&std::fs::read_to_string(&file)?)?;
+    let committed: Counts = serde_json::from_str(&std::fs::read_to_string(&file)?)?;
     println!("path    instructions  committed     change");
     for path in PATHS {
-        let (now, before) = (counted[path], committed.get(path).copied().unwrap_or(0));
+        let (now, before) = (counts[path], committed.get(path).copied().unwrap_or(0));
         println!(
             "{path:<7} {now:>12} {before:>10} {:>+9.2} %",
             100.0 * change(now, before)
         );
     }
-    let moved: Vec<&str> = PATHS
+    let deviating: Vec<&str> = PATHS
         .into_iter()
-        .filter(|path| moved(counted[*path], committed.get(*path).copied()))
+        .filter(|path| exceeds_margin(counts[*path], committed.get(*path).copied()))
         .collect();
     ensure!(
-        moved.is_empty(),
+        deviating.is_empty(),
         "more than {} % from the baseline: {}. If this is intended, explain why and commit the \
          output of `cargo xtask instructions --update`",
         100.0 * MARGIN,
-        moved.join(", ")
+        deviating.join(", ")
     );
     Ok(())
 }
@@ -73,7 +73,7 @@ fn change(now: u64, before: u64) -> f64 {
     now as f64 / before.max(1) as f64 - 1.0
 }
 
-fn moved(now: u64, before: Option<u64>) -> bool {
+fn exceeds_margin(now: u64, before: Option<u64>) -> bool {
     before.is_none_or(|before| MARGIN < change(now, before).abs())
 }
 
@@ -107,14 +107,16 @@ fn count(program: &Path, path: &str) -> Result<u64> {
         .arg(path)
         .output()
         .context("`cargo xtask instructions` needs valgrind")?;
-    let said = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{path}: {said}");
-    collected(&said).with_context(|| format!("{path}: callgrind has counted nothing: {said}"))
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    ensure!(output.status.success(), "{path}: {stderr}");
+    collected(&stderr).with_context(|| format!("{path}: callgrind has counted nothing: {stderr}"))
 }
 
 /// `==1== Collected : 12345`
-fn collected(said: &str) -> Option<u64> {
-    let line = said.lines().find_map(|line| line.split_once("Collected :"));
+fn collected(stderr: &str) -> Option<u64> {
+    let line = stderr
+        .lines()
+        .find_map(|line| line.split_once("Collected :"));
     line?.1.trim().parse().ok().filter(|count| 0 < *count)
 }
 
@@ -123,28 +125,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_callgrind_says_is_understood() {
-        let said = "==7== Events    : Ir\n==7== Collected : 123456\n==7== \n";
-        assert_eq!(collected(said), Some(123_456));
+    fn callgrind_output_is_parsed() {
+        let stderr = "==7== Events    : Ir\n==7== Collected : 123456\n==7== \n";
+        assert_eq!(collected(stderr), Some(123_456));
         assert_eq!(collected("==7== Collected : 0\n"), None);
         assert_eq!(collected("valgrind: no such file\n"), None);
     }
 
     #[test]
-    fn more_and_less_than_the_margin_is_noticed() {
-        assert!(!moved(1_029, Some(1_000)) && !moved(971, Some(1_000)));
-        assert!(moved(1_031, Some(1_000)) && moved(969, Some(1_000)));
-        assert!(moved(1, None));
+    fn deviations_beyond_the_margin_are_detected_in_both_directions() {
+        assert!(!exceeds_margin(1_029, Some(1_000)) && !exceeds_margin(971, Some(1_000)));
+        assert!(exceeds_margin(1_031, Some(1_000)) && exceeds_margin(969, Some(1_000)));
+        assert!(exceeds_margin(1, None));
     }
 
     #[test]
-    fn every_path_has_its_figure() {
+    fn every_path_has_a_baseline() {
         let file = Path::new(env!("CARGO_MANIFEST_DIR"))
             .join("..")
-            .join(FIGURES);
+            .join(BASELINE_FILE);
         let text = std::fs::read_to_string(file).unwrap();
-        let figures: Figures = serde_json::from_str(&text).unwrap();
-        assert!(PATHS.iter().all(|path| figures.contains_key(*path)));
-        assert_eq!(figures.len(), PATHS.len());
+        let baseline: Counts = serde_json::from_str(&text).unwrap();
+        assert!(PATHS.iter().all(|path| baseline.contains_key(*path)));
+        assert_eq!(baseline.len(), PATHS.len());
     }
 }

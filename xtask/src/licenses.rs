@@ -19,7 +19,7 @@ const APACHE_2: &str = include_str!("../../LICENSE");
 const KAFKA_README: &str = include_str!("../../proto/kafka/definitions/README.md");
 
 /// Package of the released binary, which links the broker and the operator.
-const RELEASED: &str = "headwater-cli";
+const RELEASED_PACKAGE: &str = "headwater-cli";
 
 /// Locations of glibc's licence texts on Debian, Fedora and their derivatives.
 const GLIBC_FILES: [&str; 4] = [
@@ -117,11 +117,11 @@ fn cargo(arguments: &[&str]) -> Result<String> {
     Ok(String::from_utf8(output.stdout)?)
 }
 
-/// Names and versions in the tree of [`RELEASED`]. `cargo tree` separates trees by an empty line.
+/// Names and versions in the tree of [`RELEASED_PACKAGE`]. `cargo tree` separates trees by an empty line.
 fn linked(trees: &str) -> BTreeSet<(&str, &str)> {
     trees
         .split("\n\n")
-        .filter(|tree| tree.split(' ').next() == Some(RELEASED))
+        .filter(|tree| tree.split(' ').next() == Some(RELEASED_PACKAGE))
         .flat_map(str::lines)
         .filter_map(|line| {
             let mut words = line.split(' ');
@@ -185,11 +185,12 @@ fn other_texts() -> Texts {
 }
 
 /// Texts for a crate that is published without a licence file.
-fn substitute(bare: &Crate, crates: &[Crate]) -> Result<Texts> {
+fn substitute(without_file: &Crate, crates: &[Crate]) -> Result<Texts> {
     let sibling = crates.iter().find(|other| {
         !other.texts.is_empty()
             && other.repository.is_some()
-            && (&other.repository, &other.license) == (&bare.repository, &bare.license)
+            && (&other.repository, &other.license)
+                == (&without_file.repository, &without_file.license)
     });
     if let Some(sibling) = sibling {
         let texts = sibling.texts.iter().map(|(name, text)| {
@@ -200,11 +201,14 @@ fn substitute(bare: &Crate, crates: &[Crate]) -> Result<Texts> {
     }
     // Unlike the MIT and BSD licences, this one has no copyright line to fill in.
     ensure!(
-        bare.license.split(" OR ").any(|one| one == "Apache-2.0"),
+        without_file
+            .license
+            .split(" OR ")
+            .any(|one| one == "Apache-2.0"),
         "{} ({}) has no licence file, and no linked crate of its repository has one; \
          use a version that includes the file",
-        bare.title,
-        bare.license
+        without_file.title,
+        without_file.license
     );
     let name = "standard text of Apache-2.0".to_owned();
     Ok(Texts::from([(name, APACHE_2.to_owned())]))

@@ -26,11 +26,11 @@ use clap::{Parser, Subcommand};
 #[derive(Parser)]
 struct Arguments {
     #[command(subcommand)]
-    command: Chore,
+    command: Task,
 }
 
 #[derive(Subcommand)]
-enum Chore {
+enum Task {
     /// Checks format, repository rules, generated files and lints, then runs the tests. Needs only the Rust toolchain.
     Check,
     /// Regenerates the checked-in protobuf code, Kafka messages, CRDs and chart files.
@@ -61,17 +61,17 @@ enum Chore {
 
 fn main() -> Result<()> {
     match Arguments::parse().command {
-        Chore::Check => check::run(),
-        Chore::Codegen => start(&["--package=headwater-codegen"], &[]),
-        Chore::Docs => docs(),
-        Chore::Floor { arguments } => {
-            start(&["--release", "--package=headwater-floor"], &arguments)
+        Task::Check => check::run(),
+        Task::Codegen => run_package(&["--package=headwater-codegen"], &[]),
+        Task::Docs => docs(),
+        Task::Floor { arguments } => {
+            run_package(&["--release", "--package=headwater-floor"], &arguments)
         }
-        Chore::Compare { arguments } => compare(&arguments),
-        Chore::Instructions(arguments) => instructions::run(&arguments, repository()),
-        Chore::Image(image) => image::run(&image, repository()),
-        Chore::Dist(dist) => dist::run(&dist, repository()),
-        Chore::Prove(prove) => prove::run(&prove),
+        Task::Compare { arguments } => compare(&arguments),
+        Task::Instructions(arguments) => instructions::run(&arguments, repository()),
+        Task::Image(image) => image::run(&image, repository()),
+        Task::Dist(dist) => dist::run(&dist, repository()),
+        Task::Prove(prove) => prove::run(&prove),
     }
 }
 
@@ -85,7 +85,7 @@ fn docs() -> Result<()> {
 
 /// Runs a tool from another package. Such tools are separate so that `cargo xtask image` need not
 /// build their dependencies.
-fn start(package: &[&str], arguments: &[String]) -> Result<()> {
+fn run_package(package: &[&str], arguments: &[String]) -> Result<()> {
     let mut command = cargo();
     command.args(["run", "--quiet", "--locked"]).args(package);
     execute(command.arg("--").args(arguments))
@@ -115,8 +115,8 @@ fn compare(arguments: &[String]) -> Result<()> {
     let status = build.arg("--package=headwater-compare").status()?;
     ensure!(status.success(), "building has failed");
     // This executable is <target>/debug/xtask.
-    let own = std::env::current_exe()?;
-    let target = own.ancestors().nth(2);
+    let executable = std::env::current_exe()?;
+    let target = executable.ancestors().nth(2);
     let built = target
         .context("cargo puts programs two folders deep")?
         .join("release");

@@ -27,9 +27,9 @@ pub(crate) const PACKAGES: [&str; 5] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Build {
     /// Reuse the output of an earlier build.
-    Earlier(Profile),
+    Reuse(Profile),
     /// Run an incremental build.
-    Anew(Profile),
+    Run(Profile),
 }
 
 /// A cargo profile.
@@ -54,8 +54,8 @@ impl Profile {
 /// The binary, static and stripped.
 pub(crate) fn binary(build: Build, workspace: &Metadata) -> Result<Vec<u8>> {
     let profile = match build {
-        Build::Earlier(profile) => profile,
-        Build::Anew(profile) => {
+        Build::Reuse(profile) => profile,
+        Build::Run(profile) => {
             run_cargo(profile)?;
             profile
         }
@@ -199,7 +199,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_time_of_creation_is_given_or_zero() {
+    fn the_timestamp_is_source_date_epoch_or_zero() {
         assert_eq!(created_at(None).unwrap(), 0);
         assert_eq!(created_at(Some("1764547200")).unwrap(), 1_764_547_200);
         assert!(created_at(Some("yesterday")).is_err());
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_program_is_neither() {
+    fn invalid_elf_files_are_rejected() {
         assert_eq!(is_static(b"#!/bin/sh"), None);
         assert_eq!(is_static(&program(1)[..100]), None);
     }

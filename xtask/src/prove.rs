@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_failure_stops_no_other_proof_and_shows_in_the_table() {
+    fn a_failure_does_not_stop_other_proofs_and_appears_in_the_table() {
         let outcomes = run_all(&[Proof::Tier, Proof::Upgrade], |proof| {
             ensure!(proof != Proof::Tier, "no store");
             Ok(())

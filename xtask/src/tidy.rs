@@ -1,6 +1,6 @@
 //! Rules of the repository that no compiler checks, each a test: `cargo test -p xtask`.
 
-mod arrows;
+mod dependencies;
 mod documents;
 mod layout;
 mod leftovers;
@@ -23,19 +23,19 @@ const SKIPPED: &[&str] = &[
 /// Returns the relative path and content of every checked text file, sorted by path.
 fn files() -> Vec<(PathBuf, String)> {
     let repository = crate::repository();
-    let mut found = Vec::new();
-    collect(repository, repository, &mut found);
-    found.sort();
+    let mut files = Vec::new();
+    collect(repository, repository, &mut files);
+    files.sort();
     assert!(
-        50 < found.len(),
+        50 < files.len(),
         "only {} files found: is {SKIPPED:?} too wide?",
-        found.len()
+        files.len()
     );
-    found
+    files
 }
 
-fn collect(repository: &Path, folder: &Path, found: &mut Vec<(PathBuf, String)>) {
-    for entry in fs::read_dir(folder).unwrap() {
+fn collect(repository: &Path, directory: &Path, files: &mut Vec<(PathBuf, String)>) {
+    for entry in fs::read_dir(directory).unwrap() {
         let entry = entry.unwrap();
         let path = entry.path();
         // In a linked worktree, `.git` is a file.
@@ -43,9 +43,9 @@ fn collect(repository: &Path, folder: &Path, found: &mut Vec<(PathBuf, String)>)
             continue;
         }
         if entry.file_type().unwrap().is_dir() {
-            collect(repository, &path, found);
+            collect(repository, &path, files);
         } else if let Ok(text) = fs::read_to_string(&path) {
-            found.push((path.strip_prefix(repository).unwrap().to_path_buf(), text));
+            files.push((path.strip_prefix(repository).unwrap().to_path_buf(), text));
         }
     }
 }

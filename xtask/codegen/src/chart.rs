@@ -22,11 +22,11 @@ const TABLE_BEGIN: &str =
 const TABLE_END: &str = "<!-- end of values -->\n";
 
 /// Returns the generated files, by path relative to the repository root.
-pub(crate) fn make(repository: &Path) -> Result<Vec<(String, String)>> {
+pub(crate) fn generate(repository: &Path) -> Result<Vec<(String, String)>> {
     let schema = schema();
     let readme = format!("{CHART}/README.md");
     let text = fs::read_to_string(repository.join(&readme)).with_context(|| readme.clone())?;
-    let mut made = vec![
+    let mut files = vec![
         (
             format!("{CHART}/values.schema.json"),
             format!("{}\n", serde_json::to_string_pretty(&schema)?),
@@ -35,9 +35,9 @@ pub(crate) fn make(repository: &Path) -> Result<Vec<(String, String)>> {
     ];
     for (name, definition) in headwater_crds::definitions() {
         let path = format!("{CHART}/templates/crds/{name}");
-        made.push((path, template(&definition)?));
+        files.push((path, template(&definition)?));
     }
-    Ok(made)
+    Ok(files)
 }
 
 /// Returns the values schema. It uses draft 7 without references, because older Helm versions
@@ -64,9 +64,9 @@ fn sorted(value: Value) -> Value {
 
 /// Returns the README with a regenerated values table.
 fn with_table(readme: &str, schema: &Value) -> Result<String> {
-    let marks = "the chart's README.md lacks the markers around its values table";
-    let (before, rest) = readme.split_once(TABLE_BEGIN).context(marks)?;
-    let (_, after) = rest.split_once(TABLE_END).context(marks)?;
+    let missing_markers = "the chart's README.md lacks the markers around its values table";
+    let (before, rest) = readme.split_once(TABLE_BEGIN).context(missing_markers)?;
+    let (_, after) = rest.split_once(TABLE_END).context(missing_markers)?;
     let mut table = String::from("| Value | Default | Meaning |\n|---|---|---|\n");
     for (path, leaf) in leaves(schema, "") {
         let default = sorted(leaf["default"].clone());

@@ -20,7 +20,7 @@ const DEFINITIONS: &str = "proto/kafka/definitions";
 ///
 /// The ranges end before the versions that identify topics by id, because a client that has seen
 /// ids in one response expects them in all.
-const SERVED: [(&str, i16, i16); 35] = [
+const SUPPORTED_APIS: [(&str, i16, i16); 35] = [
     ("Produce", 3, 12),
     ("Fetch", 4, 12),
     ("ListOffsets", 1, 10),
@@ -78,13 +78,13 @@ impl Api {
 }
 
 /// Returns the generated files by name.
-pub(crate) fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
+pub(crate) fn generate(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     let read = |name: &str, versions| {
         let path = repository.join(format!("{DEFINITIONS}/{name}.json"));
         Definition::read(&path, versions).with_context(|| path.display().to_string())
     };
     let mut apis = Vec::new();
-    for (name, first, last) in SERVED {
+    for (name, first, last) in SUPPORTED_APIS {
         let versions = Versions { first, last };
         let mut request = read(&format!("{name}Request"), versions)?;
         let response = read(&format!("{name}Response"), versions)?;
@@ -97,10 +97,10 @@ pub(crate) fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
         });
     }
 
-    let mut made = BTreeMap::new();
+    let mut files = BTreeMap::new();
     for api in &apis {
         let text = message::module(api.versions, &[&api.request, &api.response])?;
-        made.insert(
+        files.insert(
             format!("{}.rs", api.module()).into(),
             format(repository, &text)?,
         );
@@ -108,13 +108,13 @@ pub(crate) fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     for name in CONSUMER_PROTOCOL {
         let definition = read(name, CONSUMER_PROTOCOL_VERSIONS)?;
         let text = message::module(CONSUMER_PROTOCOL_VERSIONS, &[&definition])?;
-        made.insert(
+        files.insert(
             format!("{}.rs", snake_case(name)).into(),
             format(repository, &text)?,
         );
     }
-    made.insert("mod.rs".into(), format(repository, &api::module(&apis))?);
-    Ok(made)
+    files.insert("mod.rs".into(), format(repository, &api::module(&apis))?);
+    Ok(files)
 }
 
 /// Formats Rust code with rustfmt.

@@ -41,16 +41,16 @@ fn repository() -> &'static Path {
 
 /// Writes the generated files and removes obsolete ones.
 fn write(repository: &Path) -> Result<()> {
-    write_folder(repository, OUTPUT, make(repository)?)?;
-    write_folder(repository, KAFKA_OUTPUT, kafka::make(repository)?)?;
+    write_directory(repository, OUTPUT, generate(repository)?)?;
+    write_directory(repository, KAFKA_OUTPUT, kafka::generate(repository)?)?;
     for (output, packages) in storage::OUTPUTS {
-        write_folder(repository, output, storage::generate(repository, packages)?)?;
+        write_directory(repository, output, storage::generate(repository, packages)?)?;
     }
     for (name, content) in headwater_crds::definitions() {
         fs::write(repository.join("crds").join(name), &content)?;
         println!("crds/{name}: {} bytes", content.len());
     }
-    for (path, content) in crate::chart::make(repository)? {
+    for (path, content) in crate::chart::generate(repository)? {
         fs::write(repository.join(&path), &content)?;
         println!("{path}: {} bytes", content.len());
     }
@@ -58,24 +58,28 @@ fn write(repository: &Path) -> Result<()> {
 }
 
 /// Replaces the contents of a directory with the given files.
-fn write_folder(repository: &Path, folder: &str, made: BTreeMap<PathBuf, Vec<u8>>) -> Result<()> {
-    let output = repository.join(folder);
+fn write_directory(
+    repository: &Path,
+    directory: &str,
+    files: BTreeMap<PathBuf, Vec<u8>>,
+) -> Result<()> {
+    let output = repository.join(directory);
     fs::create_dir_all(&output)?;
     for file in fs::read_dir(&output)? {
         let file = file?;
-        if !made.contains_key(Path::new(&file.file_name())) {
+        if !files.contains_key(Path::new(&file.file_name())) {
             fs::remove_file(file.path())?;
         }
     }
-    for (name, content) in &made {
+    for (name, content) in &files {
         fs::write(output.join(name), content)?;
-        println!("{folder}/{}: {} bytes", name.display(), content.len());
+        println!("{directory}/{}: {} bytes", name.display(), content.len());
     }
     Ok(())
 }
 
 /// Generates the files for [`OUTPUT`], by name.
-fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
+fn generate(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     let root = repository.join("proto");
     let mut sources = protos(&root.join("headwater"))?;
     sources.retain(|path| !path.starts_with(root.join(storage::SOURCE)));
@@ -91,7 +95,7 @@ fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
         .compile_fds(descriptors.clone())
         .context("generating Rust code")?;
 
-    let mut made = read_files(scratch.path())?;
+    let mut files = read_files(scratch.path())?;
     // Reflection does not need comments and line numbers, which make up most of the size.
     let mut descriptors = descriptors;
     // Hide the internal services from clients.
@@ -101,8 +105,8 @@ fn make(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     for file in &mut descriptors.file {
         file.source_code_info = None;
     }
-    made.insert("descriptor.bin".into(), descriptors.encode_to_vec());
-    Ok(made)
+    files.insert("descriptor.bin".into(), descriptors.encode_to_vec());
+    Ok(files)
 }
 
 /// The contents of a directory's files, by name.
@@ -117,20 +121,23 @@ fn read_files(directory: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
 
 /// All `.proto` files below a directory, sorted.
 fn protos(directory: &Path) -> Result<Vec<PathBuf>> {
-    let mut found = Vec::new();
-    let mut folders = vec![directory.to_owned()];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder)? {
+    let mut files = Vec::new();
+    let mut directories = vec![directory.to_owned()];
+    while let Some(directory) = directories.pop() {
+        for entry in fs::read_dir(directory)? {
             let path = entry?.path();
             if path.is_dir() {
-                folders.push(path);
-            } else if path.extension().is_some_and(|ending| ending == "proto") {
-                found.push(path);
+                directories.push(path);
+            } else if path
+                .extension()
+                .is_some_and(|extension| extension == "proto")
+            {
+                files.push(path);
             }
         }
     }
-    found.sort();
-    Ok(found)
+    files.sort();
+    Ok(files)
 }
 
 #[cfg(test)]
@@ -138,45 +145,45 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_committed_code_is_what_the_proto_files_make() {
-        check_folder(OUTPUT, make(crate::repository()).unwrap());
+    fn the_generated_protobuf_code_is_up_to_date() {
+        check_directory(OUTPUT, generate(crate::repository()).unwrap());
     }
 
     #[test]
-    fn the_committed_messages_are_what_kafkas_definitions_make() {
-        check_folder(KAFKA_OUTPUT, kafka::make(crate::repository()).unwrap());
+    fn the_generated_kafka_messages_are_up_to_date() {
+        check_directory(KAFKA_OUTPUT, kafka::generate(crate::repository()).unwrap());
     }
 
     #[test]
     fn the_committed_storage_messages_match_their_proto_files() {
         for (output, packages) in storage::OUTPUTS {
-            check_folder(
+            check_directory(
                 output,
                 storage::generate(crate::repository(), packages).unwrap(),
             );
         }
     }
 
-    fn check_folder(folder: &str, made: BTreeMap<PathBuf, Vec<u8>>) {
-        let committed = read_files(&crate::repository().join(folder)).unwrap();
-        let differing: Vec<_> = made
+    fn check_directory(directory: &str, files: BTreeMap<PathBuf, Vec<u8>>) {
+        let committed = read_files(&crate::repository().join(directory)).unwrap();
+        let differing: Vec<_> = files
             .keys()
             .chain(committed.keys())
-            .filter(|name| made.get(*name) != committed.get(*name))
+            .filter(|name| files.get(*name) != committed.get(*name))
             .collect();
         assert!(
             differing.is_empty(),
-            "{differing:?} in {folder} differ: run `cargo xtask codegen` and commit the result"
+            "{differing:?} in {directory} differ: run `cargo xtask codegen` and commit the result"
         );
     }
 
     #[test]
-    fn the_committed_definitions_are_what_the_types_make() {
-        for (name, made) in headwater_crds::definitions() {
+    fn the_generated_crds_are_up_to_date() {
+        for (name, files) in headwater_crds::definitions() {
             let committed = fs::read_to_string(crate::repository().join("crds").join(name));
             assert_eq!(
                 committed.unwrap(),
-                made,
+                files,
                 "crds/{name} differs: run `cargo xtask codegen` and commit the result"
             );
         }

@@ -27,7 +27,7 @@ use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Response, Status, Streaming};
 use tonic_prost::ProstCodec;
 
-use super::{Outcome, Server, histogram_us};
+use super::{Measurement, Server, histogram_us};
 use crate::process;
 
 /// The same HTTP/2 settings as the broker and its clients.
@@ -103,7 +103,7 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
                 Mode::Unary => "echo-unary",
                 Mode::Bidi => "echo-bidi",
             };
-            Outcome {
+            Measurement {
                 records: load.messages,
                 bytes: load.messages * load.message_bytes as u64,
                 elapsed: start.elapsed(),

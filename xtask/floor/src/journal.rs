@@ -27,7 +27,7 @@ use crate::process;
 
 /// Strategy for making appends durable.
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum Way {
+enum Strategy {
     /// One file per partition, each synced separately.
     Files,
     /// One file per partition, synced later, plus one journal that is synced immediately.
@@ -41,7 +41,7 @@ enum Way {
 pub(crate) struct Load {
     /// Strategy for storing appends.
     #[arg(long, value_enum)]
-    way: Way,
+    way: Strategy,
     /// Sync each group before the next one.
     #[arg(long)]
     sync: bool,
@@ -70,7 +70,7 @@ const BLOCKS: usize = 2;
 /// The same number as in the broker.
 const SYNC_THREADS: usize = 8;
 const ALLOCATE_FROM_BYTES: u64 = 1 << 20;
-const ALLOCATE_MOST_BYTES: u64 = 64 << 20;
+const ALLOCATE_BYTES_MAX: u64 = 64 << 20;
 
 struct Segment {
     file: Arc<File>,
@@ -82,7 +82,7 @@ impl Segment {
     fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
         let end = self.position + bytes.len() as u64;
         if ALLOCATE_FROM_BYTES <= end && self.allocated < end {
-            self.allocated = end + end.next_power_of_two().min(ALLOCATE_MOST_BYTES);
+            self.allocated = end + end.next_power_of_two().min(ALLOCATE_BYTES_MAX);
             fallocate(&self.file, FallocateFlags::empty(), 0, self.allocated)?;
         }
         self.file.write_all_at(bytes, self.position)?;
@@ -132,13 +132,13 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
         running: 0,
     };
 
-    let own = std::process::id();
-    let cpu_before = process::cpu_seconds(own)?;
+    let pid = std::process::id();
+    let cpu_before = process::cpu_seconds(pid)?;
     let started = Instant::now();
     let mut latency_us = histogram_us();
     let (mut random, mut appends, mut buffer) = (0x9e37_79b9_7f4a_7c15_u64, 0_u64, Vec::new());
     while started.elapsed() < Duration::from_secs(load.seconds) {
-        let began = Instant::now();
+        let group_start = Instant::now();
         let mut touched = BTreeSet::new();
         buffer.clear();
         for _ in 0..load.group {
@@ -146,15 +146,15 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
                 .wrapping_mul(6_364_136_223_846_793_005)
                 .wrapping_add(1_442_695_040_888_963_407);
             let partition = (random >> 33) as usize % load.partitions;
-            if load.way != Way::Shared {
+            if load.way != Strategy::Shared {
                 segments[partition].append(append)?;
                 touched.insert(partition);
             }
-            if load.way != Way::Files {
+            if load.way != Strategy::Files {
                 buffer.extend_from_slice(&entry);
             }
         }
-        if load.way == Way::Files {
+        if load.way == Strategy::Files {
             if load.sync {
                 let files = touched.iter().map(|one| Arc::clone(&segments[*one].file));
                 sync_all(&files.collect::<Vec<_>>())?;
@@ -163,7 +163,7 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
             journal.append(&buffer, &touched, &segments, load.sync)?;
         }
         appends += load.group as u64;
-        latency_us.saturating_record(began.elapsed().as_micros() as u64);
+        latency_us.saturating_record(group_start.elapsed().as_micros() as u64);
     }
     if load.sync {
         journal.finish(&segments)?;
@@ -171,7 +171,7 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
     drop(journal);
     checkpoints.join().expect("a checkpoint does not panic")?;
     let seconds = started.elapsed().as_secs_f64();
-    let cpu_seconds = process::cpu_seconds(own)? - cpu_before;
+    let cpu_seconds = process::cpu_seconds(pid)? - cpu_before;
     Ok(json!({
         "floor": "journal",
         "partitions": load.partitions,

@@ -65,7 +65,7 @@ fn main() -> Result<()> {
         arguments.floor,
         Floor::ServeSocketWrite(_) | Floor::ServeEcho | Floor::ServeReader
     ) {
-        end_with_the_load();
+        exit_with_parent();
     }
     let cpus = arguments.server_cpus.as_deref();
     let report = match arguments.floor {
@@ -82,7 +82,7 @@ fn main() -> Result<()> {
 }
 
 /// Exits the server when the load generator exits for any reason, which closes the pipe on stdin.
-fn end_with_the_load() {
+fn exit_with_parent() {
     thread::spawn(|| {
         // Any result means that the parent is gone.
         let _ = std::io::stdin().read_to_end(&mut Vec::new());
@@ -99,15 +99,15 @@ struct Server {
 impl Server {
     /// Starts this executable with other arguments. A server first prints its port.
     fn start(arguments: &[&str], cpus: Option<&str>) -> Result<Server> {
-        let own = std::env::current_exe()?;
+        let executable = std::env::current_exe()?;
         let mut command = match cpus {
             // `taskset` execs the server, so the process id stays the same.
             Some(cpus) => {
                 let mut command = Command::new("taskset");
-                command.args(["--cpu-list", cpus]).arg(own);
+                command.args(["--cpu-list", cpus]).arg(executable);
                 command
             }
-            None => Command::new(own),
+            None => Command::new(executable),
         };
         let mut child = command
             .args(arguments)
@@ -141,7 +141,7 @@ impl Drop for Server {
 }
 
 /// The volume, duration, server CPU time and latency of a run.
-struct Outcome {
+struct Measurement {
     records: u64,
     bytes: u64,
     elapsed: Duration,
@@ -149,7 +149,7 @@ struct Outcome {
     latency_us: Histogram<u64>,
 }
 
-impl Outcome {
+impl Measurement {
     /// The report, with the same keys for every floor.
     fn report(&self, floor: &str, server: &Server) -> Result<Value> {
         let seconds = self.elapsed.as_secs_f64();

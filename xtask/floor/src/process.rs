@@ -37,14 +37,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn work_shows_as_cpu_time_and_memory() {
-        let own = std::process::id();
-        let before = cpu_seconds(own).unwrap();
+    fn cpu_time_and_memory_are_measured() {
+        let pid = std::process::id();
+        let before = cpu_seconds(pid).unwrap();
         let mut sum = 0_u64;
-        while cpu_seconds(own).unwrap() < before + 0.05 {
+        while cpu_seconds(pid).unwrap() < before + 0.05 {
             sum = sum.wrapping_add(std::hint::black_box(1));
         }
         assert!(0 < sum);
-        assert!((1 << 20) < resident_bytes(own).unwrap());
+        assert!((1 << 20) < resident_bytes(pid).unwrap());
     }
 }

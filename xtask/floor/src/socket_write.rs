@@ -16,7 +16,7 @@ use anyhow::{Context, Result, ensure};
 use clap::Args;
 use serde_json::Value;
 
-use super::{Outcome, Server, histogram_us};
+use super::{Measurement, Server, histogram_us};
 use crate::process;
 
 /// Maximum number of batches in one group commit.
@@ -65,11 +65,11 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
         Some(dir) => tempfile::tempdir_in(dir)?,
         None => tempfile::tempdir()?,
     };
-    let folder = scratch
+    let directory = scratch
         .path()
         .to_str()
         .context("the folder's name is not UTF-8")?;
-    let mut arguments = vec!["serve-socket-write", folder];
+    let mut arguments = vec!["serve-socket-write", directory];
     arguments.extend(load.sync.then_some("--sync"));
     let server = Server::start(&arguments, server_cpus)?;
     let mut sending = TcpStream::connect((Ipv4Addr::LOCALHOST, server.port))?;
@@ -98,7 +98,7 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
     let latency_us = reader.join().expect("the reader does not panic")?;
 
     let bytes = batches * load.batch_bytes as u64;
-    Outcome {
+    Measurement {
         records: bytes / load.record_bytes as u64,
         bytes,
         elapsed: start.elapsed(),
@@ -126,11 +126,11 @@ fn frame(batch_bytes: usize) -> Vec<u8> {
     })
     .take(batch_bytes)
     .collect();
-    [&head(&batch)[..], &batch].concat()
+    [&frame_header(&batch)[..], &batch].concat()
 }
 
 /// Returns the frame header of a batch: its length and checksum.
-pub(crate) fn head(batch: &[u8]) -> [u8; 8] {
+pub(crate) fn frame_header(batch: &[u8]) -> [u8; 8] {
     let (length, crc) = (batch.len() as u64, crc_fast::crc32_iscsi(batch));
     (length << 32 | u64::from(crc)).to_be_bytes()
 }

@@ -56,9 +56,9 @@ pub(crate) struct Load {
 /// Self-hosted servers accept any region.
 const S3_REGION: &str = "us-east-1";
 
-const PIECE_BYTES: usize = 1 << 20;
+const BLOCK_BYTES: usize = 1 << 20;
 const RANGE_BYTES: u64 = 1 << 20;
-const RANGES_AT_ONCE: usize = 4;
+const CONCURRENT_RANGES: usize = 4;
 /// The minimum part size in S3.
 const CHUNK_BYTES: usize = 5 << 20;
 
@@ -133,9 +133,12 @@ async fn send_all(
     .await?;
     let mut connection = connection.into_inner();
     connection.shutdown().await?;
-    let taken = connection.read_u64().await?;
+    let received = connection.read_u64().await?;
     let bytes = objects.len() as u64 * load.object_bytes;
-    ensure!(taken == bytes, "the reader has {taken} bytes of {bytes}");
+    ensure!(
+        received == bytes,
+        "the reader has {received} bytes of {bytes}"
+    );
     Ok(started.elapsed())
 }
 
@@ -147,7 +150,7 @@ async fn send(
 ) -> Result<()> {
     let mut pieces = pieces(operator, object, bytes);
     while let Some(piece) = pieces.try_next().await? {
-        let head = socket_write::head(&piece);
+        let head = socket_write::frame_header(&piece);
         let mut connection = connection.lock().await;
         connection.write_all(&head).await?;
         connection.write_all(&piece).await?;
@@ -162,40 +165,40 @@ pub(crate) fn serve_reader() -> Result<()> {
     println!("{}", listener.local_addr()?.port());
     for connection in listener.incoming() {
         let mut connection = connection?;
-        let (mut taken, mut piece) = (0, Vec::new());
+        let (mut received, mut piece) = (0, Vec::new());
         while socket_write::receive(&mut connection, &mut piece)? {
-            taken += piece.len() as u64;
+            received += piece.len() as u64;
         }
-        connection.write_all(&taken.to_be_bytes())?;
+        connection.write_all(&received.to_be_bytes())?;
     }
     Ok(())
 }
 
 async fn timed<'a, F: Future<Output = Result<()>>>(
     objects: &'a [String],
-    at_once: usize,
+    concurrency: usize,
     work: impl Fn(&'a str) -> F,
 ) -> Result<Duration> {
     let started = Instant::now();
     let running = stream::iter(objects)
         .map(|object| work(object))
-        .buffer_unordered(at_once);
+        .buffer_unordered(concurrency);
     running.try_collect::<Vec<()>>().await?;
     Ok(started.elapsed())
 }
 
 fn write_source(path: &std::path::Path, bytes: u64) -> Result<()> {
     let mut file = File::create(path)?;
-    let mut left = bytes;
-    let mut piece = vec![0_u8; PIECE_BYTES];
-    while left > 0 {
-        let length = left.min(PIECE_BYTES as u64) as usize;
+    let mut remaining = bytes;
+    let mut piece = vec![0_u8; BLOCK_BYTES];
+    while remaining > 0 {
+        let length = remaining.min(BLOCK_BYTES as u64) as usize;
         piece
             .iter_mut()
             .enumerate()
-            .for_each(|(at, byte)| *byte = (at as u64 * left) as u8);
+            .for_each(|(at, byte)| *byte = (at as u64 * remaining) as u8);
         file.write_all(&piece[..length])?;
-        left -= length as u64;
+        remaining -= length as u64;
     }
     Ok(())
 }
@@ -215,9 +218,9 @@ async fn write(
     let mut crc = Digest::new(CrcAlgorithm::Crc32Iscsi);
     loop {
         let read = move || -> Result<(File, Bytes)> {
-            let mut piece = vec![0; PIECE_BYTES];
-            let got = file.read(&mut piece)?;
-            piece.truncate(got);
+            let mut piece = vec![0; BLOCK_BYTES];
+            let length = file.read(&mut piece)?;
+            piece.truncate(length);
             Ok((file, piece.into()))
         };
         let (rest, piece) = tokio::task::spawn_blocking(read).await??;
@@ -264,5 +267,5 @@ fn pieces<'a>(
         let piece = operator.read_with(object).range(start..end).await?;
         Ok(piece.to_bytes())
     });
-    Box::pin(pieces.buffered(RANGES_AT_ONCE))
+    Box::pin(pieces.buffered(CONCURRENT_RANGES))
 }

@@ -10,8 +10,8 @@ use crate::tree::{File, Tree, pack};
 pub(super) const CONFIGURATION: &str = "etc/headwater/broker.yaml";
 
 /// Maintainer scripts that dpkg runs after installation and before removal.
-const AFTER_INSTALLATION: &str = include_str!("postinst");
-const BEFORE_REMOVAL: &str = include_str!("prerm");
+const POSTINST: &str = include_str!("postinst");
+const PRERM: &str = include_str!("prerm");
 
 /// Returns the package's file name and contents.
 pub(super) fn package(
@@ -42,11 +42,8 @@ pub(super) fn package(
             "conffiles".to_owned(),
             File::regular(0o644, format!("/{CONFIGURATION}\n")),
         ),
-        (
-            "postinst".to_owned(),
-            File::regular(0o755, AFTER_INSTALLATION),
-        ),
-        ("prerm".to_owned(), File::regular(0o755, BEFORE_REMOVAL)),
+        ("postinst".to_owned(), File::regular(0o755, POSTINST)),
+        ("prerm".to_owned(), File::regular(0o755, PRERM)),
     ]);
     let members = [
         ("debian-binary", b"2.0\n".to_vec()),

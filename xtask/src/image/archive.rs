@@ -28,7 +28,7 @@ pub(super) struct Image<'a> {
     pub(super) created: u32,
 }
 
-pub(super) struct Packed {
+pub(super) struct ImageArchive {
     pub(super) bytes: Vec<u8>,
     /// Image name with a content-derived tag.
     pub(super) content_tag: String,
@@ -44,7 +44,7 @@ pub(crate) fn architecture(rust: &str) -> Result<&'static str> {
 }
 
 /// Packs an image.
-pub(super) fn pack(image: Image<'_>) -> Result<Packed> {
+pub(super) fn pack(image: Image<'_>) -> Result<ImageArchive> {
     let layer_hash = sha256(&image.layer);
     let config = config(&image, &layer_hash);
     let id = sha256(&config);
@@ -71,7 +71,7 @@ pub(super) fn pack(image: Image<'_>) -> Result<Packed> {
             image.created,
         )?;
     }
-    Ok(Packed {
+    Ok(ImageArchive {
         bytes: tar.into_inner()?,
         content_tag,
     })
@@ -126,7 +126,7 @@ mod tests {
     use super::*;
     use crate::tree;
 
-    fn make(program: &[u8], created: u32) -> Packed {
+    fn make(program: &[u8], created: u32) -> ImageArchive {
         let files = layout::files(program.to_vec());
         let image = Image {
             architecture: "amd64",
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn the_same_programs_give_the_same_bytes_and_others_another_tag() {
+    fn the_image_is_reproducible_and_its_tag_depends_on_the_content() {
         let once = make(b"program", 0);
         assert!(once.bytes == make(b"program", 0).bytes);
         assert_ne!(once.content_tag, make(b"other", 0).content_tag);
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn manifest_configuration_and_layer_name_each_other_by_their_hashes() {
+    fn manifest_configuration_and_layer_are_linked_by_hashes() {
         let packed = make(b"program", 1_000_000_000);
         let files = read(&packed.bytes);
         let [
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn the_layer_has_the_rights_of_the_layout_and_one_time() {
+    fn the_layer_has_the_layout_permissions_and_a_single_mtime() {
         let packed = make(b"program", 7);
         let (_, _, layer) = read(&packed.bytes).pop().unwrap();
         let entries = read(&layer);
@@ -214,8 +214,8 @@ mod tests {
                 .iter()
                 .find(|(path, ..)| path.trim_end_matches('/') == wanted)
                 .unwrap();
-            let rights = (header.mode().unwrap(), header.uid().unwrap());
-            (header.entry_type(), rights, content.as_slice())
+            let permissions = (header.mode().unwrap(), header.uid().unwrap());
+            (header.entry_type(), permissions, content.as_slice())
         };
         assert_eq!(
             find("usr/bin/headwater"),

@@ -46,12 +46,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_directory_comes_before_what_is_in_it() {
+    fn every_directory_precedes_its_contents() {
         let files = files(Vec::new());
         let mut seen = vec![""];
         for (path, file) in &files {
-            let folder = path.rsplit_once('/').map_or("", |(folder, _)| folder);
-            assert!(seen.contains(&folder), "{path} comes before its folder");
+            let directory = path.rsplit_once('/').map_or("", |(directory, _)| directory);
+            assert!(seen.contains(&directory), "{path} comes before its folder");
             if file.content.is_none() {
                 seen.push(path);
             }
@@ -59,7 +59,7 @@ mod tests {
     }
 
     #[test]
-    fn all_three_names_lead_to_the_binary() {
+    fn all_three_names_resolve_to_the_binary() {
         let layer = crate::tree::pack(&files(b"binary".to_vec()), "", 0).unwrap();
         let root = tempfile::tempdir().unwrap();
         tar::Archive::new(&*layer).unpack(&root).unwrap();
@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn the_accounts_name_the_user_of_the_image() {
+    fn passwd_and_group_contain_the_image_user() {
         assert!(PASSWD.contains(&format!("nonroot:x:{NONROOT}:{NONROOT}:")));
         assert!(GROUP.contains(&format!("nonroot:x:{NONROOT}:")));
     }

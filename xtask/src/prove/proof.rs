@@ -110,8 +110,8 @@ impl Proof {
             Proof::Compare => vec!["e2e/compare", "e2e/src", "xtask/floor"],
             Proof::OperatorCrashes => OPERATOR.to_vec(),
             Proof::Operator | Proof::Kubernetes => {
-                let own = ["charts", "examples/kubernetes", "e2e/tests/kubernetes"];
-                [PROCESSES, OPERATOR, PACKAGING, &own].concat()
+                let specific = ["charts", "examples/kubernetes", "e2e/tests/kubernetes"];
+                [PROCESSES, OPERATOR, PACKAGING, &specific].concat()
             }
         }
     }

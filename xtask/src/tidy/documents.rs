@@ -6,7 +6,7 @@ use super::{expect_none, files};
 use crate::repository;
 
 #[test]
-fn every_path_on_the_map_exists() {
+fn every_path_in_the_architecture_doc_exists() {
     let map = fs::read_to_string(repository().join("ARCHITECTURE.md")).unwrap();
     let findings: Vec<_> = map
         .lines()
@@ -18,7 +18,7 @@ fn every_path_on_the_map_exists() {
 }
 
 #[test]
-fn every_task_on_the_map_names_up_to_three_places_that_contain_its_identifiers() {
+fn every_task_in_the_architecture_doc_names_up_to_three_paths_with_its_identifiers() {
     let map = fs::read_to_string(repository().join("ARCHITECTURE.md")).unwrap();
     let (_, section) = map.split_once("## Where do I change …\n\n").unwrap();
     let table = section.lines().take_while(|line| line.starts_with('|'));
@@ -35,7 +35,7 @@ fn every_task_on_the_map_names_up_to_three_places_that_contain_its_identifiers()
 }
 
 #[test]
-fn every_relative_link_leads_to_a_file_and_a_heading() {
+fn every_relative_link_resolves_to_a_file_and_heading() {
     let mut findings = Vec::new();
     for (page, text) in files() {
         if page.extension().is_none_or(|extension| extension != "md") {

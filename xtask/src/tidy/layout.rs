@@ -8,7 +8,7 @@ use super::{expect_none, files};
 const FILE_LINES_MAX: usize = 800;
 
 #[test]
-fn no_source_file_swallows_its_neighbours() {
+fn no_source_file_is_too_long() {
     let findings: Vec<_> = files()
         .iter()
         .filter(|(path, _)| path.extension().is_some_and(|extension| extension == "rs"))
@@ -23,7 +23,7 @@ fn no_source_file_swallows_its_neighbours() {
 }
 
 #[test]
-fn every_crate_says_what_it_is_and_stands_on_the_map() {
+fn every_crate_is_documented_and_listed_in_the_architecture_doc() {
     let repository = crate::repository();
     let map = std::fs::read_to_string(repository.join("ARCHITECTURE.md")).unwrap();
     let metadata = MetadataCommand::new()
@@ -34,20 +34,22 @@ fn every_crate_says_what_it_is_and_stands_on_the_map() {
 
     let mut findings = Vec::new();
     for package in &metadata.packages {
-        let folder = package.manifest_path.parent().unwrap();
-        let below = folder.strip_prefix(repository.to_str().unwrap()).unwrap();
-        if !map.contains(&format!("`{below}`")) {
-            findings.push(format!("ARCHITECTURE.md does not name `{below}`"));
+        let directory = package.manifest_path.parent().unwrap();
+        let relative_path = directory
+            .strip_prefix(repository.to_str().unwrap())
+            .unwrap();
+        if !map.contains(&format!("`{relative_path}`")) {
+            findings.push(format!("ARCHITECTURE.md does not name `{relative_path}`"));
         }
         let entry = ["src/lib.rs", "src/main.rs"]
             .iter()
-            .map(|file| folder.join(file))
+            .map(|file| directory.join(file))
             .find(|file| file.exists())
             .unwrap();
         let text = std::fs::read_to_string(&entry).unwrap();
         if !text.starts_with("//! ") || text.contains("Skeleton") {
             findings.push(format!(
-                "{below}: {} does not begin with its purpose",
+                "{relative_path}: {} does not begin with its purpose",
                 entry
             ));
         }

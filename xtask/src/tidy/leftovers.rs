@@ -14,7 +14,7 @@ const UNFINISHED: &[&str] = &[
 ];
 
 /// Path prefixes specific to a developer's machine.
-const MACHINE: &[&str] = &[
+const LOCAL_PATHS: &[&str] = &[
     concat!("/wo", "rk/"),
     concat!("/ro", "ot/"),
     concat!("/ho", "me/"),
@@ -27,15 +27,15 @@ fn no_unfinished_work_is_left() {
 }
 
 #[test]
-fn no_path_of_a_machine_is_written_down() {
-    check("local paths", MACHINE);
+fn no_local_path_is_committed() {
+    check("local paths", LOCAL_PATHS);
 }
 
 #[test]
-fn every_ignored_test_says_what_it_needs() {
+fn every_ignored_test_states_its_requirements() {
     check_rust(
         concat!("ignored tests without `#[ig", "nore = \"needs …\"]`"),
-        is_ignored_without_need,
+        is_ignored_without_requirement,
     );
 }
 
@@ -50,7 +50,7 @@ fn no_test_skips_itself() {
 
 #[test]
 fn the_rules_for_skipped_tests_match_only_violations() {
-    let attribute = |text: &str| is_ignored_without_need(&format!("    #[{text}]"));
+    let attribute = |text: &str| is_ignored_without_requirement(&format!("    #[{text}]"));
     assert!(attribute("ignore"));
     assert!(attribute("ignore = \"slow\""));
     assert!(attribute("cfg_attr(miri, ignore)"));
@@ -64,7 +64,7 @@ fn the_rules_for_skipped_tests_match_only_violations() {
     assert!(!reports_a_skip("Failure::usage(\"the broker cannot run\")"));
 }
 
-fn is_ignored_without_need(line: &str) -> bool {
+fn is_ignored_without_requirement(line: &str) -> bool {
     let Some(attribute) = line.trim_start().strip_prefix("#[") else {
         return false;
     };

@@ -19,12 +19,12 @@ fn read(path: &str) -> String {
 /// Returns all templates concatenated.
 fn templates() -> String {
     let mut text = String::new();
-    let mut folders = vec![chart().join("templates")];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).unwrap() {
+    let mut directories = vec![chart().join("templates")];
+    while let Some(directory) = directories.pop() {
+        for entry in fs::read_dir(directory).unwrap() {
             let path = entry.unwrap().path();
             if path.is_dir() {
-                folders.push(path);
+                directories.push(path);
             } else {
                 text.push_str(&fs::read_to_string(path).unwrap());
             }
@@ -41,11 +41,11 @@ fn words(text: &str, prefix: &str, allowed: fn(char) -> bool) -> BTreeSet<String
 }
 
 #[test]
-fn the_committed_files_are_what_the_types_make() {
-    for (path, made) in make(crate::repository()).unwrap() {
+fn the_generated_chart_files_are_up_to_date() {
+    for (path, generated) in generate(crate::repository()).unwrap() {
         let committed = fs::read_to_string(crate::repository().join(&path)).unwrap_or_default();
         assert!(
-            committed == made,
+            committed == generated,
             "{path} differs: run `cargo xtask codegen` and commit the result"
         );
     }
@@ -67,11 +67,11 @@ fn values_yaml_has_a_comment_for_each_value() {
         let key = path.rsplit('.').next().unwrap();
         let comment = leaf["description"].as_str().unwrap_or_default();
         let comment = comment.replace('`', "");
-        let mut told = lines.windows(2).enumerate().filter(|(_, pair)| {
+        let mut candidates = lines.windows(2).enumerate().filter(|(_, pair)| {
             let is_key = pair[1].trim_start().starts_with(&format!("{key}:"));
             is_key && pair[0].trim_start().starts_with('#')
         });
-        let agrees = told.any(|(above, _)| {
+        let agrees = candidates.any(|(above, _)| {
             let mut block: Vec<_> = lines[..=above]
                 .iter()
                 .rev()
@@ -89,7 +89,7 @@ fn values_yaml_has_a_comment_for_each_value() {
 }
 
 #[test]
-fn values_of_the_lint_runs_are_values() {
+fn the_ci_values_files_match_the_schema() {
     for entry in fs::read_dir(chart().join("ci")).unwrap() {
         let path = entry.unwrap().path();
         let text = fs::read_to_string(&path).unwrap();
@@ -99,7 +99,7 @@ fn values_of_the_lint_runs_are_values() {
 }
 
 #[test]
-fn a_value_that_is_misspelt_is_refused() {
+fn a_misspelt_value_is_rejected() {
     assert!(serde_yaml::from_str::<Values>("replica: 2").is_err());
     assert!(serde_yaml::from_str::<Values>("image: {tags: a}").is_err());
     assert!(serde_yaml::from_str::<Values>("global: {more: of the parent chart}").is_ok());
@@ -158,7 +158,7 @@ fn the_chart_installs_the_version_that_is_built() {
 }
 
 #[test]
-fn examples_for_artifact_hub_are_resources() {
+fn the_artifact_hub_examples_are_valid_resources() {
     let chart: Value = serde_yaml::from_str(&read("Chart.yaml")).unwrap();
     let examples = &chart["annotations"]["artifacthub.io/crdsExamples"];
     let examples: Vec<Value> = serde_yaml::from_str(examples.as_str().unwrap()).unwrap();
@@ -172,8 +172,11 @@ fn examples_for_artifact_hub_are_resources() {
 }
 
 #[test]
-fn braces_in_a_definition_stay_text() {
-    let made = template("metadata:\n  name: a\nspec:\n  b: '{{ c }}'\n").unwrap();
-    assert!(made.contains("  b: '{{ \"{{\" }} c }}'\n"), "{made}");
+fn braces_in_a_crd_are_escaped() {
+    let rendered = template("metadata:\n  name: a\nspec:\n  b: '{{ c }}'\n").unwrap();
+    assert!(
+        rendered.contains("  b: '{{ \"{{\" }} c }}'\n"),
+        "{rendered}"
+    );
     assert!(template("metadata:\n").is_err());
 }

@@ -60,7 +60,7 @@ pub(super) struct Versions {
 
 impl Definition {
     /// Reads a definition and drops the fields that no supported version has.
-    pub(super) fn read(path: &Path, served: Versions) -> Result<Definition> {
+    pub(super) fn read(path: &Path, supported: Versions) -> Result<Definition> {
         let text = fs::read_to_string(path)?;
         // Kafka's JSON has comments, each on its own line.
         let lines = text
@@ -68,12 +68,12 @@ impl Definition {
             .filter(|line| !line.trim_start().starts_with("//"));
         let mut definition: Definition = serde_json::from_str(&lines.collect::<String>())?;
         ensure!(
-            definition.valid_versions.and(served) == served,
+            definition.valid_versions.intersect(supported) == supported,
             "Kafka does not define all supported versions"
         );
-        keep(&mut definition.fields, served);
+        retain_supported(&mut definition.fields, supported);
         for common in &mut definition.common_structs {
-            keep(&mut common.fields, served);
+            retain_supported(&mut common.fields, supported);
         }
         Ok(definition)
     }
@@ -100,12 +100,12 @@ fn has_kind(fields: &[Field], kind: &str) -> bool {
 
 /// Retains the fields that exist in a supported version, and narrows their ranges to the supported
 /// ones.
-fn keep(fields: &mut Vec<Field>, served: Versions) {
-    fields.retain(|field| !field.versions.and(served).is_empty());
+fn retain_supported(fields: &mut Vec<Field>, supported: Versions) {
+    fields.retain(|field| !field.versions.intersect(supported).is_empty());
     for field in fields {
-        field.versions = field.versions.and(served);
-        field.nullable_versions = field.nullable_versions.and(field.versions);
-        keep(&mut field.fields, field.versions);
+        field.versions = field.versions.intersect(supported);
+        field.nullable_versions = field.nullable_versions.intersect(field.versions);
+        retain_supported(&mut field.fields, field.versions);
     }
 }
 
@@ -117,14 +117,14 @@ impl Field {
             Value::Null => return None,
             other => other.to_string(),
         };
-        let is_usual = matches!(text.as_str(), "" | "0" | "false" | "null");
-        (!is_usual).then_some(text)
+        let is_rust_default = matches!(text.as_str(), "" | "0" | "false" | "null");
+        (!is_rust_default).then_some(text)
     }
 }
 
 impl Versions {
     /// Returns the intersection of two ranges.
-    pub(super) fn and(self, other: Versions) -> Versions {
+    pub(super) fn intersect(self, other: Versions) -> Versions {
         Versions {
             first: self.first.max(other.first),
             last: self.last.min(other.last),

@@ -15,10 +15,10 @@ pub(super) fn module(versions: Versions, definitions: &[&Definition]) -> Result<
         let Versions { first, last } = versions;
         let (name, fields) = (&definition.name, &definition.fields);
         let about = format!("`{name}`, versions {first} to {last}.");
-        structure(&mut structs, name, &about, fields, versions)?;
+        write_struct(&mut structs, name, &about, fields, versions)?;
         for common in &definition.common_structs {
             let about = format!("A struct that several fields of `{name}` hold.");
-            structure(&mut structs, &common.name, &about, &common.fields, versions)?;
+            write_struct(&mut structs, &common.name, &about, &common.fields, versions)?;
         }
         names.push(format!("`{name}`"));
     }
@@ -46,7 +46,7 @@ pub(super) fn module(versions: Versions, definitions: &[&Definition]) -> Result<
 }
 
 /// Writes a struct that exists in the versions `present`, followed by the structs of its fields.
-fn structure(
+fn write_struct(
     code: &mut String,
     name: &str,
     about: &str,
@@ -62,17 +62,21 @@ fn structure(
     )?;
     writeln!(code, "pub struct {name} {{")?;
     for field in fields {
-        let about = format!("{} {}", field.about, in_words(field.versions, present));
+        let about = format!(
+            "{} {}",
+            field.about,
+            describe_versions(field.versions, present)
+        );
         let (name, rust_type) = (snake_case(&field.name), rust_type(field)?);
         writeln!(code, "{}pub {name}: {rust_type},", comment(&about))?;
     }
     writeln!(code, "}}\n")?;
     if has_defaults {
-        defaults(code, name, fields)?;
+        write_default_impl(code, name, fields)?;
     }
-    carry(code, name, fields, present)?;
+    write_field_impl(code, name, fields, present)?;
     for field in fields.iter().filter(|field| !field.fields.is_empty()) {
-        structure(
+        write_struct(
             code,
             element(field),
             &field.about,
@@ -83,7 +87,7 @@ fn structure(
     Ok(())
 }
 
-fn defaults(code: &mut String, name: &str, fields: &[Field]) -> Result<()> {
+fn write_default_impl(code: &mut String, name: &str, fields: &[Field]) -> Result<()> {
     writeln!(
         code,
         "impl Default for {name} {{\nfn default() -> Self {{\nSelf {{"
@@ -98,7 +102,12 @@ fn defaults(code: &mut String, name: &str, fields: &[Field]) -> Result<()> {
 }
 
 /// Writes the `Field` impl, which visits each field in the versions that have it.
-fn carry(code: &mut String, name: &str, fields: &[Field], present: Versions) -> Result<()> {
+fn write_field_impl(
+    code: &mut String,
+    name: &str,
+    fields: &[Field],
+    present: Versions,
+) -> Result<()> {
     let mut body = String::new();
     let mut open = None;
     for field in fields.iter().filter(|field| field.tag.is_none()) {
@@ -130,12 +139,12 @@ fn carry(code: &mut String, name: &str, fields: &[Field], present: Versions) -> 
         writeln!(code, "let version = wire.version();")?;
     }
     *code += &body;
-    tags(code, fields)?;
+    write_tagged_fields(code, fields)?;
     writeln!(code, "}}\n}}\n")?;
     Ok(())
 }
 
-fn tags(code: &mut String, fields: &[Field]) -> Result<()> {
+fn write_tagged_fields(code: &mut String, fields: &[Field]) -> Result<()> {
     let mut entries = String::new();
     for field in fields {
         let Some(tag) = field.tag else { continue };
@@ -164,7 +173,7 @@ fn condition(versions: Versions, present: Versions) -> Option<String> {
     }
 }
 
-fn in_words(versions: Versions, present: Versions) -> String {
+fn describe_versions(versions: Versions, present: Versions) -> String {
     let Versions { first, last } = versions;
     match (first == present.first, last == present.last) {
         (true, true) => String::new(),

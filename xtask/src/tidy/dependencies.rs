@@ -8,18 +8,18 @@ use cargo_metadata::{DependencyKind, MetadataCommand};
 struct Rule {
     krate: &'static str,
     /// Workspace crates.
-    ours: &'static [&'static str],
+    internal: &'static [&'static str],
     /// Third-party crates.
-    others: Others,
+    external: External,
 }
 
-enum Others {
+enum External {
     /// An allowlist, for crates that must stay deterministic or lean.
     Only(&'static [&'static str]),
     /// A denylist, for outer crates whose dependencies change often.
     AnyBut(&'static [&'static str]),
 }
-use Others::{AnyBut, Only};
+use External::{AnyBut, Only};
 
 const KUBERNETES: &[&str] = &["kube", "k8s-openapi", "schemars", "opendal"];
 /// `cli` and `e2e` must use the SDK, never gRPC directly.
@@ -28,8 +28,8 @@ const WIRE: &[&str] = &["opendal", "tonic", "tonic-prost", "prost"];
 const TABLE: &[Rule] = &[
     Rule {
         krate: "headwater-record",
-        ours: &[],
-        others: Only(&[
+        internal: &[],
+        external: Only(&[
             "bytes",
             "crc-fast",
             "flate2",
@@ -41,18 +41,18 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-kafka",
-        ours: &[],
-        others: Only(&["bytes", "bytes-utils", "thiserror", "uuid"]),
+        internal: &[],
+        external: Only(&["bytes", "bytes-utils", "thiserror", "uuid"]),
     },
     Rule {
         krate: "headwater-settings",
-        ours: &[],
-        others: Only(&[]),
+        internal: &[],
+        external: Only(&[]),
     },
     Rule {
         krate: "headwater-proto",
-        ours: &["headwater-settings"],
-        others: Only(&[
+        internal: &["headwater-settings"],
+        external: Only(&[
             "bytes",
             "bytes-utils",
             "futures",
@@ -67,9 +67,9 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-log",
-        ours: &["headwater-record"],
+        internal: &["headwater-record"],
         // rustix: system calls that the standard library lacks, used only by the disk module.
-        others: Only(&[
+        external: Only(&[
             "bytes",
             "crc-fast",
             "rustix",
@@ -80,11 +80,11 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-core",
-        ours: &["headwater-log", "headwater-record", "headwater-settings"],
+        internal: &["headwater-log", "headwater-record", "headwater-settings"],
         // prost: for messages that the core itself keeps on disk, never for the wire contract.
         // regex: groups subscribe to topics by pattern; it needs no more time than the name is long.
         // strsim: an unknown topic is rejected with the nearest name that exists.
-        others: Only(&[
+        external: Only(&[
             "bytes",
             "prost",
             "regex",
@@ -96,10 +96,10 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-tier",
-        ours: &["headwater-log", "headwater-record"],
+        internal: &["headwater-log", "headwater-record"],
         // opendal: object stores, behind the `Store` trait. prost: for messages that the tier
         // stores in objects.
-        others: Only(&[
+        external: Only(&[
             "async-trait",
             "bytes",
             "futures",
@@ -113,7 +113,7 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-broker",
-        ours: &[
+        internal: &[
             "headwater-core",
             "headwater-kafka",
             "headwater-log",
@@ -123,50 +123,50 @@ const TABLE: &[Rule] = &[
             "headwater-tier",
         ],
         // opendal: the stores are opened here, with their credentials and layers.
-        others: AnyBut(&["kube", "k8s-openapi", "schemars"]),
+        external: AnyBut(&["kube", "k8s-openapi", "schemars"]),
     },
     Rule {
         krate: "headwater-client",
-        ours: &["headwater-proto", "headwater-record"],
-        others: AnyBut(KUBERNETES),
+        internal: &["headwater-proto", "headwater-record"],
+        external: AnyBut(KUBERNETES),
     },
     Rule {
         krate: "headwater-cli",
         // broker and operator: one binary holds all programs (ADR 19). crds: feature `kubernetes`, for `k8s`.
-        ours: &[
+        internal: &[
             "headwater-broker",
             "headwater-client",
             "headwater-crds",
             "headwater-operator",
             "headwater-settings",
         ],
-        others: AnyBut(WIRE),
+        external: AnyBut(WIRE),
     },
     Rule {
         krate: "headwater-e2e",
-        ours: &["headwater-client", "headwater-crds", "headwater-wait"],
-        others: AnyBut(WIRE),
+        internal: &["headwater-client", "headwater-crds", "headwater-wait"],
+        external: AnyBut(WIRE),
     },
     Rule {
         krate: "headwater-compare",
-        ours: &[
+        internal: &[
             "headwater-client",
             "headwater-e2e",
             "headwater-settings",
             "headwater-wait",
         ],
-        others: AnyBut(WIRE),
+        external: AnyBut(WIRE),
     },
     Rule {
         krate: "headwater-wait",
-        ours: &[],
-        others: Only(&["tokio"]),
+        internal: &[],
+        external: Only(&["tokio"]),
     },
     Rule {
         krate: "headwater-crds",
-        ours: &["headwater-settings"],
+        internal: &["headwater-settings"],
         // serde_json: required by kube's derive macro.
-        others: Only(&[
+        external: Only(&[
             "k8s-openapi",
             "kube",
             "schemars",
@@ -179,42 +179,42 @@ const TABLE: &[Rule] = &[
     Rule {
         krate: "headwater-operator",
         // core: names and limits, because the operator must validate as the brokers do.
-        ours: &[
+        internal: &[
             "headwater-core",
             "headwater-crds",
             "headwater-proto",
             "headwater-settings",
         ],
-        others: AnyBut(&["opendal"]),
+        external: AnyBut(&["opendal"]),
     },
     Rule {
         krate: "headwater-sim",
-        ours: &[
+        internal: &[
             "headwater-core",
             "headwater-log",
             "headwater-record",
             "headwater-tier",
         ],
         // Nothing with its own threads, clocks or randomness.
-        others: Only(&["anyhow", "async-trait", "bytes", "clap", "futures", "uuid"]),
+        external: Only(&["anyhow", "async-trait", "bytes", "clap", "futures", "uuid"]),
     },
     // No large dependencies, because every image build compiles this crate first.
     Rule {
         krate: "xtask",
-        ours: &["headwater-settings"],
-        others: AnyBut(&["kube", "opendal", "tonic", "tokio"]),
+        internal: &["headwater-settings"],
+        external: AnyBut(&["kube", "opendal", "tonic", "tokio"]),
     },
     // Only types, so that it builds even when the generated code is broken.
     Rule {
         krate: "headwater-codegen",
-        ours: &["headwater-crds"],
-        others: AnyBut(&[]),
+        internal: &["headwater-crds"],
+        external: AnyBut(&[]),
     },
     // A baseline must not run Headwater's code.
     Rule {
         krate: "headwater-floor",
-        ours: &[],
-        others: AnyBut(&[]),
+        internal: &[],
+        external: AnyBut(&[]),
     },
 ];
 
@@ -246,9 +246,9 @@ fn dependencies_follow_the_table() {
             }
             let name = dependency.name.as_str();
             let allowed = if members.contains(&name) {
-                rule.ours.contains(&name)
+                rule.internal.contains(&name)
             } else {
-                match rule.others {
+                match rule.external {
                     Only(allowed) => allowed.contains(&name),
                     AnyBut(banned) => !banned.contains(&name),
                 }
