@@ -98,17 +98,19 @@ async fn observe(parts: &MonitorParts) -> Contact {
     let voters = parts.metadata.quorum().voters.current.clone();
     let others = voters.iter().filter(|id| **id != parts.metadata.own_id());
     let probes = join_all(others.map(|id| probe(parts, *id))).await;
-    match is_connected() {
-        true => Contact::Connected,
-        false => classify(voters.len(), &probes),
+    if is_connected() {
+        Contact::Connected
+    } else {
+        classify(voters.len(), &probes)
     }
 }
 
 fn classify(voters: usize, probes: &[Probe]) -> Contact {
     let silent = probes.iter().filter(|it| **it == Probe::Silent).count();
-    match probes.contains(&Probe::InQuorum) || silent > voters / 2 {
-        true => Contact::Isolated,
-        false => Contact::NoQuorum,
+    if probes.contains(&Probe::InQuorum) || silent > voters / 2 {
+        Contact::Isolated
+    } else {
+        Contact::NoQuorum
     }
 }
 

@@ -77,19 +77,20 @@ impl Finding {
             .map(|it| it.name.as_str())
             .take(TOPICS_NAMED_MAX)
             .collect();
-        match names.is_empty() {
-            true => Finding {
+        if names.is_empty() {
+            Finding {
                 severity: Severity::Warning,
                 message: format!("{cause}; its replicas are catching up from other brokers"),
                 remedy: "keep the other brokers running; this finding clears once its replicas are in sync".to_owned(),
                 ..self
-            },
-            false => Finding {
+            }
+        } else {
+            Finding {
                 message: format!("{cause}; records may be lost in partitions without another replica, for \
                      example in {}", names.join(", ")),
                 remedy: "produce the missing records again, and raise the replication factor; a restart clears this finding".to_owned(),
                 ..self
-            },
+            }
         }
     }
 

@@ -239,9 +239,10 @@ struct BucketScan {
 impl Restore {
     async fn run(self) -> anyhow::Result<RestoreReport> {
         let RestoreOptions { adopt, dry_run, .. } = self.options;
-        let depth = match self.options.checksums {
-            true => Depth::Checksum,
-            false => Depth::Length,
+        let depth = if self.options.checksums {
+            Depth::Checksum
+        } else {
+            Depth::Length
         };
         if dry_run {
             let scan = self.scan_bucket(Some(depth)).await?;
@@ -250,9 +251,10 @@ impl Restore {
             }
             return Ok(self.report(&scan, adopt, &[]));
         }
-        let protected = match adopt {
-            true => self.fence_and_scan(depth).await?,
-            false => self.hold_and_scan(depth).await?,
+        let protected = if adopt {
+            self.fence_and_scan(depth).await?
+        } else {
+            self.hold_and_scan(depth).await?
         };
         let (directory, scan) = (protected.directory, protected.scan);
         // If anything was damaged since the adoption check, do not adopt: an operator must decide.
@@ -405,12 +407,13 @@ impl BucketScan {
 
 /// Quotes text for a shell.
 fn shell_quote(text: &str) -> String {
-    match text
+    if text
         .bytes()
         .all(|byte| byte.is_ascii_alphanumeric() || b"/:._-=@%+,".contains(&byte))
     {
-        true => text.to_owned(),
-        false => format!("'{}'", text.replace('\'', r"'\''")),
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
     }
 }
 

@@ -64,9 +64,10 @@ static PROGRAMS_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
     let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     // Select the same packages as the workspace tests or the image build. A different selection
     // changes dependency features and causes a rebuild.
-    let build_as: &[&str] = match cfg!(debug_assertions) {
-        true => &["test", "--no-run", "--workspace"],
-        false => &[
+    let build_as: &[&str] = if cfg!(debug_assertions) {
+        &["test", "--no-run", "--workspace"]
+    } else {
+        &[
             "build",
             "--release",
             "--package=headwater-broker",
@@ -76,7 +77,7 @@ static PROGRAMS_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
             "--package=headwater-compare",
             "--bin=headwater-broker",
             "--bin=headwater",
-        ],
+        ]
     };
     build
         .args(build_as)

@@ -56,13 +56,14 @@ fn log_level(text: &str) -> Result<String, String> {
         let level = || word.trim().parse::<LevelFilter>().is_ok();
         word.contains('=') || (!word.trim().is_empty() && level())
     };
-    match text.split(',').all(is_known) && EnvFilter::try_new(text).is_ok() {
-        true => Ok(text.to_owned()),
-        false => Err(
+    if text.split(',').all(is_known) && EnvFilter::try_new(text).is_ok() {
+        Ok(text.to_owned())
+    } else {
+        Err(
             "write error, warn, info, debug or trace, or a list such as \
                       info,headwater_operator=debug"
                 .to_owned(),
-        ),
+        )
     }
 }
 

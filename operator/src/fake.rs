@@ -89,13 +89,14 @@ where
             let (head, body) = request.into_parts();
             let bytes = body.collect_bytes().await.unwrap_or_default();
             let body = serde_json::from_slice(&bytes).unwrap_or(Value::Null);
-            let method = match head
+            let method = if head
                 .uri
                 .query()
                 .is_some_and(|query| query.contains("dryRun"))
             {
-                true => DRY_RUN.to_owned(),
-                false => head.method.to_string(),
+                DRY_RUN.to_owned()
+            } else {
+                head.method.to_string()
             };
             let pending = response((method, head.uri.path().to_owned(), body));
             let (status, response) = pending.await;

@@ -109,9 +109,10 @@ impl Simulation {
             .map(|(key, _)| key)
             .filter(|key| !named.contains(key) && !key.starts_with(&owners))
             .collect();
-        match left.is_empty() {
-            true => None,
-            false => Some(format!("these are named by nobody: {left:?}")),
+        if left.is_empty() {
+            None
+        } else {
+            Some(format!("these are named by nobody: {left:?}"))
         }
     }
 

@@ -99,9 +99,10 @@ fn main() -> anyhow::Result<ExitCode> {
         // Stop at the first failure for a planted bug. Otherwise collect several, which may have
         // different causes.
         let enough = if bug.is_some() { 1 } else { 10 };
-        match totals.failed.len() >= enough {
-            true => ControlFlow::Break(()),
-            false => ControlFlow::Continue(()),
+        if totals.failed.len() >= enough {
+            ControlFlow::Break(())
+        } else {
+            ControlFlow::Continue(())
         }
     });
     Ok(report(&args, count, &totals, begun.elapsed().as_secs_f64()))
@@ -127,12 +128,11 @@ fn report(args: &Args, count: u64, totals: &Totals, seconds: f64) -> ExitCode {
     for fault in &missing {
         println!("{fault:?} never struck: these seeds prove nothing of it");
     }
-    match totals.failed.is_empty() && missing.is_empty() {
-        true => {
-            println!("nothing was found that must not be");
-            ExitCode::SUCCESS
-        }
-        false => ExitCode::FAILURE,
+    if totals.failed.is_empty() && missing.is_empty() {
+        println!("nothing was found that must not be");
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
     }
 }
 
@@ -140,9 +140,10 @@ fn report(args: &Args, count: u64, totals: &Totals, seconds: f64) -> ExitCode {
 /// planted bug or too few seeds.
 fn missing(args: &Args, count: u64, totals: &Totals) -> Vec<Fault> {
     let ran_through = args.bug.is_none() && totals.failed.is_empty();
-    match ran_through && count >= SEEDS_WITH_ALL_FAULTS {
-        true => totals.faults.missing(),
-        false => Vec::new(),
+    if ran_through && count >= SEEDS_WITH_ALL_FAULTS {
+        totals.faults.missing()
+    } else {
+        Vec::new()
     }
 }
 

@@ -256,12 +256,12 @@ impl Simulation {
             Some(Job::Sync(job)) => {
                 let by_journal = self.world.draw(|rng| rng.per_mille(600));
                 let journal = &process.env.journal;
-                let synced = match by_journal && job.journal_bytes().is_some() {
-                    true => journal.write(0, &[&job]).and_then(|written| match written {
-                        true => Ok(()),
-                        false => job.run(),
-                    }),
-                    false => job.run(),
+                let synced = if by_journal && job.journal_bytes().is_some() {
+                    journal
+                        .write(0, &[&job])
+                        .and_then(|written| if written { Ok(()) } else { job.run() })
+                } else {
+                    job.run()
                 };
                 synced.map(|()| Some(Input::Synced(job.end)))
             }

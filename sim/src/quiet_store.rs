@@ -82,9 +82,10 @@ impl Store for QuietStore {
         *self.lock().reads.entry(key.to_owned()).or_default() += 1;
         // Yield once, so that other tasks run before the response arrives.
         let mut waited = false;
-        futures::future::poll_fn(|context| match std::mem::replace(&mut waited, true) {
-            true => std::task::Poll::Ready(()),
-            false => {
+        futures::future::poll_fn(|context| {
+            if std::mem::replace(&mut waited, true) {
+                std::task::Poll::Ready(())
+            } else {
                 context.waker().wake_by_ref();
                 std::task::Poll::Pending
             }

@@ -36,9 +36,10 @@ impl Simulation {
         let world = self.world.clone();
         let by_time = world.draw(|rng| rng.below(5) == 0);
         self.spawn(leader, async move {
-            match by_time {
-                true => find_time(&world, leader).await,
-                false => read_on(&world, leader).await,
+            if by_time {
+                find_time(&world, leader).await
+            } else {
+                read_on(&world, leader).await
             }
         });
     }

@@ -39,9 +39,10 @@ pub(crate) struct Dist {
 /// Builds and writes both packages and `SHA256SUMS`. Prints their paths on stdout for scripts.
 pub(crate) fn run(arguments: &Dist, repository: &Path) -> Result<()> {
     let workspace = programs::workspace(repository)?;
-    let profile = match arguments.no_lto {
-        true => Profile::Release,
-        false => Profile::Dist,
+    let profile = if arguments.no_lto {
+        Profile::Release
+    } else {
+        Profile::Dist
     };
     let tree = tree(programs::binary(Build::Run(profile), &workspace)?)?;
     let created = programs::created()?;

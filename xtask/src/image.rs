@@ -47,13 +47,15 @@ pub(crate) struct Image {
 /// Builds, packs and writes the image. The last two lines on stdout are for scripts.
 pub(crate) fn run(arguments: &Image, repository: &Path) -> Result<()> {
     let workspace = programs::workspace(repository)?;
-    let profile = match arguments.dist {
-        true => Profile::Dist,
-        false => Profile::Release,
+    let profile = if arguments.dist {
+        Profile::Dist
+    } else {
+        Profile::Release
     };
-    let build = match arguments.no_build {
-        true => Build::Reuse(profile),
-        false => Build::Run(profile),
+    let build = if arguments.no_build {
+        Build::Reuse(profile)
+    } else {
+        Build::Run(profile)
     };
     let binary = programs::binary(build, &workspace)?;
     let created = programs::created()?;

@@ -205,9 +205,10 @@ impl Monitor {
                 .probes
                 .iter()
                 .all(|(_, has_arrived)| !has_arrived);
-        self.probe_failures = match has_failed {
-            true => self.probe_failures.saturating_add(1),
-            false => 0,
+        self.probe_failures = if has_failed {
+            self.probe_failures.saturating_add(1)
+        } else {
+            0
         };
     }
 }

@@ -19,12 +19,13 @@ impl Log {
     /// that were not synced, and the watermark must not cover new records that reuse their offsets.
     pub(crate) fn clamp_commit_mark(&self) -> Result<(), LogError> {
         let mark = self.commit_mark();
-        match mark.end > self.end {
-            true => self.write_commit_mark(CommitMark {
+        if mark.end > self.end {
+            self.write_commit_mark(CommitMark {
                 end: self.end,
                 ..mark
-            }),
-            false => Ok(()),
+            })
+        } else {
+            Ok(())
         }
     }
 }

@@ -68,8 +68,9 @@ pub fn unframe(magic: [u8; 4], bytes: &[u8]) -> Result<&[u8], FrameError> {
         return Err(FrameError::Length { got, expected });
     }
     let expected = crc32c_append(crc32c(header), payload);
-    match FieldReader(crc).u32() == Some(expected) {
-        true => Ok(payload),
-        false => Err(FrameError::Checksum),
+    if FieldReader(crc).u32() == Some(expected) {
+        Ok(payload)
+    } else {
+        Err(FrameError::Checksum)
     }
 }

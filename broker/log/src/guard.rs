@@ -85,9 +85,10 @@ impl DiskGuard {
             .map_err(reserve_error("open"))?;
         let held_bytes = reserve.len().map_err(reserve_error("open"))?;
         let was_full = disk.exists(Path::new(FULL_FILE));
-        let state = match was_full.map_err(reserve_error("stat"))? {
-            true => DiskState::Full,
-            false => DiskState::Ok,
+        let state = if was_full.map_err(reserve_error("stat"))? {
+            DiskState::Full
+        } else {
+            DiskState::Ok
         };
         let mut guard = DiskGuard {
             disk,

@@ -307,9 +307,12 @@ impl Journal {
         if state.active.file.is_some() {
             return Ok(true);
         }
-        let created = self.has_free_space().and_then(|has_space| match has_space {
-            true => self.create_blocks(shard, state),
-            false => Ok(false),
+        let created = self.has_free_space().and_then(|has_space| {
+            if has_space {
+                self.create_blocks(shard, state)
+            } else {
+                Ok(false)
+            }
         });
         if !matches!(created, Ok(true)) {
             for block in [&mut state.active, &mut state.other] {
@@ -423,9 +426,10 @@ impl Block {
 
 impl State {
     fn check_usable(&self) -> Result<(), LogError> {
-        match self.failed {
-            true => Err(LogError::Failed),
-            false => Ok(()),
+        if self.failed {
+            Err(LogError::Failed)
+        } else {
+            Ok(())
         }
     }
 
@@ -471,9 +475,10 @@ impl Checkpoint {
 impl Drop for Checkpoint {
     fn drop(&mut self) {
         let mut state = self.journal.lock(self.shard);
-        match self.has_succeeded {
-            true => state.live_from = state.live_from.max(self.end_frame),
-            false => state.failed = true,
+        if self.has_succeeded {
+            state.live_from = state.live_from.max(self.end_frame);
+        } else {
+            state.failed = true;
         }
         state.checkpoint_is_running = false;
         drop(state);

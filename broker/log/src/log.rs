@@ -336,9 +336,10 @@ impl Log {
     }
 
     pub(crate) fn check_usable(&self) -> Result<(), LogError> {
-        match self.failed {
-            true => Err(LogError::Failed),
-            false => Ok(()),
+        if self.failed {
+            Err(LogError::Failed)
+        } else {
+            Ok(())
         }
     }
 

@@ -223,12 +223,13 @@ impl Producers {
             .find(|recent| recent.base_sequence == got)
         {
             let is_same_count = stored_batch.last_offset_delta == header.last_offset_delta;
-            return match is_same_count && stored_batch.crc == header.crc {
-                true => ProducerCheck::Duplicate(stored_batch.appended()),
-                false => ProducerCheck::SequenceReused {
+            return if is_same_count && stored_batch.crc == header.crc {
+                ProducerCheck::Duplicate(stored_batch.appended())
+            } else {
+                ProducerCheck::SequenceReused {
                     base_sequence: got,
                     stored: is_same_count.then(|| stored_batch.appended()),
-                },
+                }
             };
         }
         match producer.newest().next_sequence() {

@@ -140,9 +140,10 @@ impl BatchContext<'_> {
     /// may be higher unless `exact`.
     fn is_valid(&self, header: &BatchHeader, expected: Offset, exact: bool) -> bool {
         let base = header.base_offset;
-        let offset_matches = match exact {
-            true => base == expected,
-            false => base >= expected,
+        let offset_matches = if exact {
+            base == expected
+        } else {
+            base >= expected
         };
         offset_matches
             && header.size_bytes <= BATCH_BYTES_MAX

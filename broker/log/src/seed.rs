@@ -70,9 +70,10 @@ impl Log {
             .map_or(Ok(()), |parent| sync_dir(disk, parent))?;
         // Write the mark last: a mark without its directory would look like damage. Until then, the
         // local start serves as the mark.
-        match seed.end > Offset::ZERO {
-            true => env.marks.lower(key, seed.end),
-            false => Ok(()),
+        if seed.end > Offset::ZERO {
+            env.marks.lower(key, seed.end)
+        } else {
+            Ok(())
         }
     }
 }

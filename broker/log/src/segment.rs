@@ -194,9 +194,10 @@ impl Segment {
             found.relative_offset = entry.relative_offset;
             found.position = entry.position;
         }
-        let next = match next_index < file.header.entries {
-            true => file.offset_entry(next_index)?,
-            false => None,
+        let next = if next_index < file.header.entries {
+            file.offset_entry(next_index)?
+        } else {
+            None
         };
         Ok(Some((found, next.map(|next| u64::from(next.position)))))
     }

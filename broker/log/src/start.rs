@@ -54,9 +54,10 @@ impl StartOffsets {
     fn decode_copy(bytes: &[u8]) -> Option<StartOffsets> {
         let mut fields = FieldReader(unframe(MAGIC, bytes).ok()?);
         let log = fields.offset()?;
-        let local = match fields.is_empty() {
-            true => log,
-            false => fields.offset()?,
+        let local = if fields.is_empty() {
+            log
+        } else {
+            fields.offset()?
         };
         fields.is_empty().then(|| StartOffsets::new(log, local))
     }

@@ -118,9 +118,10 @@ impl Broker {
             .iter()
             .flatten()
             .map(|entry| &entry.partition);
-        match routes.any(|route| matches!(route, Route::Remote(_))) {
-            true => self.fetch_from_leaders(request, memory).await,
-            false => self.fetch_local(request.into_local(), memory).await,
+        if routes.any(|route| matches!(route, Route::Remote(_))) {
+            self.fetch_from_leaders(request, memory).await
+        } else {
+            self.fetch_local(request.into_local(), memory).await
         }
     }
 

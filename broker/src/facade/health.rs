@@ -260,9 +260,10 @@ impl Broker {
     fn tier_location(&self) -> Option<TierLocation> {
         let tier = self.tier.as_ref()?;
         let backlog_bytes = tier.state.status().backlog_bytes;
-        Some(match tier.shares_disk {
-            true => TierLocation::SameDisk,
-            false => TierLocation::Remote { backlog_bytes },
+        Some(if tier.shares_disk {
+            TierLocation::SameDisk
+        } else {
+            TierLocation::Remote { backlog_bytes }
         })
     }
 

@@ -268,9 +268,12 @@ impl ActiveCoordinator {
         self.warn_if_out_of_memory(&response);
         // Without a lease, another broker may already coordinate these groups.
         let has_lost_lease = context(&self.parts).lease_expired;
-        let response = response.and_then(|response| match has_lost_lease {
-            true => Err(Rejection::NotCoordinator),
-            false => Ok(response),
+        let response = response.and_then(|response| {
+            if has_lost_lease {
+                Err(Rejection::NotCoordinator)
+            } else {
+                Ok(response)
+            }
         });
         if let Some(reply) = self.pending_replies.remove(&ticket) {
             drop(reply.send(response));

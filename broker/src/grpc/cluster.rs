@@ -230,9 +230,10 @@ fn brokers(broker: &Broker, image: &Image) -> Vec<v1::Broker> {
             leaders: leaders as i32,
             disk_total_bytes: is_self.then_some(space.total_bytes as i64),
             disk_free_bytes: is_self.then_some(space.free_bytes as i64),
-            state: match registered.fenced {
-                true => v1::BrokerState::Fenced.into(),
-                false => v1::BrokerState::Live.into(),
+            state: if registered.fenced {
+                v1::BrokerState::Fenced.into()
+            } else {
+                v1::BrokerState::Live.into()
             },
             duty: match registered.admin_state {
                 AdminState::Active => v1::BrokerDuty::Full.into(),

@@ -96,14 +96,15 @@ impl GroupService for Service {
         let request = request.into_inner();
         let key = self.broker.group_key(&request.namespace, &request.group)?;
         let requested = &request.partitions;
-        let partitions = match requested.is_empty() {
-            true => None,
-            false => Some(offsets::partitions(
+        let partitions = if requested.is_empty() {
+            None
+        } else {
+            Some(offsets::partitions(
                 &self.broker,
                 &principal,
                 Action::Describe,
                 requested,
-            )?),
+            )?)
         };
         let offsets = self.broker.group_offsets(&principal, &key, partitions);
         let committed = offsets
@@ -176,14 +177,15 @@ impl GroupService for Service {
             None => return Err(BrokerError::invalid("to", "give either position or shift").into()),
         };
         let (broker, requested) = (&self.broker, &request.partitions);
-        let partitions = match requested.is_empty() {
-            true => None,
-            false => Some(offsets::partitions(
+        let partitions = if requested.is_empty() {
+            None
+        } else {
+            Some(offsets::partitions(
                 broker,
                 &principal,
                 Action::Consume,
                 requested,
-            )?),
+            )?)
         };
         let dry_run = request.validate_only;
         let resets = broker

@@ -64,9 +64,10 @@ pub(crate) async fn serve(
     tokio::spawn(async move {
         loop {
             let is_isolated = *contact.borrow_and_update() == Contact::Isolated;
-            let status = match *draining.borrow_and_update() || is_isolated {
-                true => tonic_health::ServingStatus::NotServing,
-                false => tonic_health::ServingStatus::Serving,
+            let status = if *draining.borrow_and_update() || is_isolated {
+                tonic_health::ServingStatus::NotServing
+            } else {
+                tonic_health::ServingStatus::Serving
             };
             for name in SERVING {
                 health_reporter.set_service_status(name, status).await;

@@ -50,9 +50,10 @@ impl TierService for Service {
         let principal = self.principal(&request);
         let v1::VerifyTierRequest { topics, checksums } = request.into_inner();
         self.broker.tier()?;
-        let depth = match checksums {
-            true => Depth::Checksum,
-            false => Depth::Length,
+        let depth = if checksums {
+            Depth::Checksum
+        } else {
+            Depth::Length
         };
         let (responses, stream) = mpsc::channel(EVENT_QUEUE_MAX);
         let (events, mut event_receiver) = mpsc::channel(EVENT_QUEUE_MAX);

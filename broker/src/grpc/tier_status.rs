@@ -136,9 +136,10 @@ fn merge(first: v1::TierInfo, second: v1::TierInfo) -> v1::TierInfo {
     let garbage_objects = first.garbage_objects + second.garbage_objects;
     let worse = std::cmp::max_by_key(second, first, |it| (!it.reachable, it.last_error_time_ms));
     v1::TierInfo {
-        last_success_time_ms: match worse.reachable {
-            true => last_success_time_ms,
-            false => worse.last_success_time_ms,
+        last_success_time_ms: if worse.reachable {
+            last_success_time_ms
+        } else {
+            worse.last_success_time_ms
         },
         uploads_stopped,
         upload_backlog_bytes,

@@ -165,9 +165,10 @@ impl TopicService for Service {
         let topic = self.broker.get_topic(&principal, &name)?;
         let partition = |index: usize| partition_to_wire(&self.broker, &topic, index);
         let mut partitions: Vec<_> = (0..topic.partitions.len()).map(partition).collect();
-        let unanswered = match principal.is_direct() {
-            true => Vec::new(),
-            false => self.query_leaders(&topic, timeout, &mut partitions).await,
+        let unanswered = if principal.is_direct() {
+            Vec::new()
+        } else {
+            self.query_leaders(&topic, timeout, &mut partitions).await
         };
         Ok(Response::new(v1::ListPartitionsResponse {
             partitions,

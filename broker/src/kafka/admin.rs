@@ -29,9 +29,10 @@ pub(super) async fn create(caller: &Caller, request: CreateTopicsRequest) -> Cre
     let similar = similar_names(caller);
     for requested in distinct(request.topics, |topic| topic.name.clone()) {
         let name = requested.name.clone();
-        let created = match repeated.contains(&name) {
-            true => Err(repeated_name(&name)),
-            false => create_one(caller, requested, &similar, request.validate_only).await,
+        let created = if repeated.contains(&name) {
+            Err(repeated_name(&name))
+        } else {
+            create_one(caller, requested, &similar, request.validate_only).await
         };
         topics.push(match created {
             Ok(topic) => {
@@ -176,9 +177,10 @@ pub(super) async fn create_partitions(
     let mut results = Vec::new();
     let repeated = repeated(request.topics.iter().map(|topic| topic.name.clone()));
     for requested in distinct(request.topics, |topic| topic.name.clone()) {
-        let grown = match repeated.contains(&requested.name) {
-            true => Err(repeated_name(&requested.name)),
-            false => add_partitions(caller, &requested, request.validate_only).await,
+        let grown = if repeated.contains(&requested.name) {
+            Err(repeated_name(&requested.name))
+        } else {
+            add_partitions(caller, &requested, request.validate_only).await
         };
         let (error_code, error_message) = match &grown {
             Ok(()) => (0, None),

@@ -60,9 +60,10 @@ pub(super) async fn commit(
     }
     let offsets = std::mem::take(&mut checked.accepted);
     // Kafka does not call the coordinator if none of the partitions exists.
-    let results = match offsets.is_empty() {
-        true => Ok(Vec::new()),
-        false => store(caller, version, &request, offsets).await,
+    let results = if offsets.is_empty() {
+        Ok(Vec::new())
+    } else {
+        store(caller, version, &request, offsets).await
     };
     let mut codes = checked.codes(caller, results);
     let topics = request.topics.into_iter();

@@ -209,24 +209,23 @@ async fn next_frame(
         KAFKA_STALL_MAX,
     )
     .await?;
-    let memory = match bytes > KAFKA_UNRESERVED_BYTES {
-        false => None,
-        true => {
-            let mut memory = caller.broker.reserve_request(bytes).await;
-            frame.reserve(bytes - frame.len());
-            fill(read, &mut frame, bytes, KAFKA_STALL_MAX).await?;
-            if bytes > REQUEST_BYTES_MAX {
-                let permits = memory.split(memory.num_permits());
-                return Ok(Some(Frame {
-                    bytes: Bytes::from_owner(LargeFrame {
-                        frame,
-                        _memory: permits,
-                    }),
-                    memory: Some(memory),
-                }));
-            }
-            Some(memory)
+    let memory = if bytes > KAFKA_UNRESERVED_BYTES {
+        let mut memory = caller.broker.reserve_request(bytes).await;
+        frame.reserve(bytes - frame.len());
+        fill(read, &mut frame, bytes, KAFKA_STALL_MAX).await?;
+        if bytes > REQUEST_BYTES_MAX {
+            let permits = memory.split(memory.num_permits());
+            return Ok(Some(Frame {
+                bytes: Bytes::from_owner(LargeFrame {
+                    frame,
+                    _memory: permits,
+                }),
+                memory: Some(memory),
+            }));
         }
+        Some(memory)
+    } else {
+        None
     };
     Ok(Some(Frame {
         bytes: frame.freeze(),

@@ -52,9 +52,10 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
                     let is_duplicate = name.is_some() && ids.contains(&topic.id.0);
                     name.get_or_insert_with(|| names::to_kafka(caller, &topic.name).into());
                     topic_id = topic.id.0;
-                    match is_duplicate {
-                        true => Err(invalid("the topic appears by name and by id; give one")),
-                        false => delete_one(caller, topic, entry).await,
+                    if is_duplicate {
+                        Err(invalid("the topic appears by name and by id; give one"))
+                    } else {
+                        delete_one(caller, topic, entry).await
                     }
                 }
                 Err(error) => Err(entry_failure(caller, entry, &error)),
@@ -91,9 +92,10 @@ async fn delete_one(caller: &Caller, topic: &Topic, entry: &Entry) -> Result<(),
 
 fn entry_failure(caller: &Caller, (name, _): &Entry, error: &BrokerError) -> Failure {
     let (code, message) = to_failure_or_unknown_topic(caller, error);
-    match name.is_none() && error.reason() == Reason::TopicNotFound {
-        true => (ErrorCode::UnknownTopicId.into(), message),
-        false => (code, message),
+    if name.is_none() && error.reason() == Reason::TopicNotFound {
+        (ErrorCode::UnknownTopicId.into(), message)
+    } else {
+        (code, message)
     }
 }
 

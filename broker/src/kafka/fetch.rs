@@ -184,11 +184,12 @@ fn fetch_error_code(caller: &Caller, error: &BrokerError) -> i16 {
         Code::OffsetNotAvailable,
     ];
     let (code, _) = to_failure_or_unknown_topic(caller, error);
-    match supported
+    if supported
         .into_iter()
         .any(|supported| i16::from(supported) == code)
     {
-        true => code,
-        false => Code::UnknownServerError.into(),
+        code
+    } else {
+        Code::UnknownServerError.into()
     }
 }

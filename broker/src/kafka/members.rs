@@ -254,12 +254,13 @@ pub(super) async fn leave(
     version: i16,
     request: LeaveGroupRequest,
 ) -> LeaveGroupResponse {
-    let members = match version >= MULTI_LEAVE_SINCE {
-        true => request.members,
-        false => vec![MemberIdentity {
+    let members = if version >= MULTI_LEAVE_SINCE {
+        request.members
+    } else {
+        vec![MemberIdentity {
             member_id: request.member_id,
             ..Default::default()
-        }],
+        }]
     };
     let results = async {
         let group = caller.named_group(&request.group_id)?;
@@ -289,15 +290,16 @@ pub(super) async fn leave(
         group_instance_id: member.group_instance_id,
         error_code: code(result),
     });
-    match version >= MULTI_LEAVE_SINCE {
-        true => LeaveGroupResponse {
+    if version >= MULTI_LEAVE_SINCE {
+        LeaveGroupResponse {
             members: members.collect(),
             ..Default::default()
-        },
-        false => LeaveGroupResponse {
+        }
+    } else {
+        LeaveGroupResponse {
             error_code: members.next().map_or(0, |member| member.error_code),
             ..Default::default()
-        },
+        }
     }
 }
 

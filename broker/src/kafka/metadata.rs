@@ -40,9 +40,10 @@ const CONTROLLERS: i8 = 2;
 impl Caller {
     /// Returns the node id under which the client knows this broker.
     pub(super) fn node_id(&self) -> i32 {
-        match self.is_proxied() {
-            true => PROXY_NODE_ID,
-            false => self.broker.id().0 as i32,
+        if self.is_proxied() {
+            PROXY_NODE_ID
+        } else {
+            self.broker.id().0 as i32
         }
     }
 
@@ -61,9 +62,10 @@ impl Caller {
     /// Returns a broker's address for this client: the connection's advertised address for this
     /// broker, the registered address for others.
     pub(super) fn address_of(&self, image: &Image, id: BrokerId) -> Option<Address> {
-        match id == self.broker.id() {
-            true => Some(self.address.clone()),
-            false => Address::parse(image.broker(id)?.addresses.get(KAFKA_LISTENER)?),
+        if id == self.broker.id() {
+            Some(self.address.clone())
+        } else {
+            Address::parse(image.broker(id)?.addresses.get(KAFKA_LISTENER)?)
         }
     }
 
@@ -162,9 +164,10 @@ pub(super) async fn metadata(
 
 /// Kafka's response to a topic without a name, or to an id in a version that does not support ids.
 fn rejected(version: i16, requested: Vec<MetadataRequestTopic>) -> MetadataResponse {
-    let code = match version < TOPIC_IDS_VERSION {
-        true => ErrorCode::InvalidRequest,
-        false => ErrorCode::UnknownServerError,
+    let code = if version < TOPIC_IDS_VERSION {
+        ErrorCode::InvalidRequest
+    } else {
+        ErrorCode::UnknownServerError
     };
     let topic = |topic: MetadataRequestTopic| MetadataResponseTopic {
         error_code: code.into(),
@@ -235,9 +238,10 @@ async fn auto_create(caller: &Caller, name: &str) -> Result<Topic, BrokerError> 
 fn describe_topic(caller: &Caller, topic: &Topic, name: Str) -> MetadataResponseTopic {
     let partitions = topic.partitions.iter().zip(0..);
     let image = caller.broker.image();
-    let describe = match caller.is_proxied() {
-        true => describe_proxied_partition,
-        false => describe_partition,
+    let describe = if caller.is_proxied() {
+        describe_proxied_partition
+    } else {
+        describe_partition
     };
     MetadataResponseTopic {
         name: Some(name),

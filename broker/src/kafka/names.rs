@@ -32,9 +32,10 @@ pub(super) fn is_internal(name: &str) -> bool {
 
 /// Returns the name under which Kafka clients see a topic.
 pub(super) fn to_kafka(caller: &Caller, topic: &TopicName) -> String {
-    match topic.namespace() == caller.settings.default_namespace {
-        true => topic.name().to_owned(),
-        false => format!("{}.{}", topic.namespace(), topic.name()),
+    if topic.namespace() == caller.settings.default_namespace {
+        topic.name().to_owned()
+    } else {
+        format!("{}.{}", topic.namespace(), topic.name())
     }
 }
 

@@ -26,9 +26,10 @@ pub struct ResponseMemory {
 
 impl ResponseBudget {
     pub(super) fn new(bytes: u64, has_tier: bool) -> ResponseBudget {
-        let cold_bytes = match has_tier {
-            true => bytes / COLD_BUDGET_DIVISOR,
-            false => 0,
+        let cold_bytes = if has_tier {
+            bytes / COLD_BUDGET_DIVISOR
+        } else {
+            0
         };
         ResponseBudget {
             hot: Share::new(bytes - cold_bytes),

@@ -171,9 +171,10 @@ impl Driver {
 
     fn handle_failure(&self, error: &MetadataError, replies: impl IntoIterator<Item = Reply>) {
         let is_full = error.is_full();
-        let storage = match is_full {
-            true => self.failure.storage.get(),
-            false => self.failure.record(&error.to_string()),
+        let storage = if is_full {
+            self.failure.storage.get()
+        } else {
+            self.failure.record(&error.to_string())
         };
         match storage {
             Some(storage) if is_full => storage.mark_full(),
@@ -181,9 +182,10 @@ impl Driver {
             None => tracing::error!(%error, "the metadata cannot be written"),
         }
         for reply in replies {
-            drop(reply.send(Err(match is_full {
-                true => BrokerError::StorageFull,
-                false => BrokerError::StorageFailed(error.to_string()),
+            drop(reply.send(Err(if is_full {
+                BrokerError::StorageFull
+            } else {
+                BrokerError::StorageFailed(error.to_string())
             })));
         }
     }

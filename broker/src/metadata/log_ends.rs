@@ -40,13 +40,14 @@ pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Find
         for keys in awaited.chunks(LOG_ENDS_PER_COMMAND_MAX) {
             all_reported &= report(metadata, registry, &image, keys).await;
         }
-        let changed = match all_reported {
-            true => topology.changed().await,
+        let changed = if all_reported {
+            topology.changed().await
+        } else {
             // Retry after a delay: the quorum may have been lost, and no other change may ever
             // arrive.
-            false => timeout(LOG_ENDS_RETRY, topology.changed())
+            timeout(LOG_ENDS_RETRY, topology.changed())
                 .await
-                .unwrap_or(Ok(())),
+                .unwrap_or(Ok(()))
         };
         if changed.is_err() {
             return;

@@ -83,9 +83,10 @@ impl Reconciler {
                 has_trash |= self.dispose();
                 repair_due = Instant::now() + REPAIR_INTERVAL;
             }
-            let wait = match has_trash {
-                true => Duration::ZERO,
-                false => repair_due.saturating_duration_since(Instant::now()),
+            let wait = if has_trash {
+                Duration::ZERO
+            } else {
+                repair_due.saturating_duration_since(Instant::now())
             };
             match link.image_changed.recv_timeout(wait) {
                 Ok(()) => {}
@@ -299,9 +300,10 @@ impl Reconciler {
                 retention_bytes,
                 index_interval_bytes: INDEX_INTERVAL_BYTES,
                 // Older followers would evict active producers.
-                producers_max: match self.image.feature_level() >= KAFKA_LEVEL {
-                    true => PRODUCERS_MAX,
-                    false => PRODUCERS_RETAINED_MIN,
+                producers_max: if self.image.feature_level() >= KAFKA_LEVEL {
+                    PRODUCERS_MAX
+                } else {
+                    PRODUCERS_RETAINED_MIN
                 },
             },
         }
@@ -315,9 +317,10 @@ impl Reconciler {
             format!("{topic}/{}", key.index),
             format!("the partition's log could not be opened: {error}"),
         );
-        self.findings.add(match error.is_full() {
-            true => offline.with_remedy("free space on the disk, then restart the broker"),
-            false => offline,
+        self.findings.add(if error.is_full() {
+            offline.with_remedy("free space on the disk, then restart the broker")
+        } else {
+            offline
         });
     }
 
@@ -337,12 +340,8 @@ impl Reconciler {
                 "{} bytes after offset {} were not a complete batch and were truncated",
                 truncation.bytes, truncation.offset
             );
-            self.findings.add(match report.mark_lost {
-                false => finding(
-                    FindingReason::LogCut,
-                    format!("{truncation}; they had never been confirmed as synced"),
-                ),
-                true => Finding {
+            self.findings.add(if report.mark_lost {
+Finding {
                     severity: Severity::Critical,
                     remedy: "check the disk; compare with the producers' records".to_owned(),
                     ..finding(
@@ -351,8 +350,13 @@ impl Reconciler {
                             "{truncation}; the sync marks are lost, so these bytes may have been acknowledged"
                         ),
                     )
-                },
-            });
+                }
+} else {
+finding(
+                    FindingReason::LogCut,
+                    format!("{truncation}; they had never been confirmed as synced"),
+                )
+});
         }
         if report.start_lost {
             let message = "the recorded log start could not be read; deleted records may reappear";

@@ -183,19 +183,21 @@ impl Syncer {
             jobs.iter().partition(|job| job.journal_bytes().is_some());
         let marks_are_due = std::mem::take(&mut self.marks_are_due);
         let journal = || self.env.log.journal.write(self.index, &small);
-        let journaled = match large.is_empty() && !marks_are_due {
-            true => journal()?,
-            false => thread::scope(|scope| {
+        let journaled = if large.is_empty() && !marks_are_due {
+            journal()?
+        } else {
+            thread::scope(|scope| {
                 let files = scope.spawn(|| self.sync_files(&large));
                 let journaled = journal();
                 files.join().expect("a sync job does not panic")?;
                 journaled
-            })?,
+            })?
         };
         self.marks_are_due = !large.is_empty() || !journaled;
-        match journaled {
-            true => Ok(()),
-            false => self.sync_files(&small),
+        if journaled {
+            Ok(())
+        } else {
+            self.sync_files(&small)
         }
     }
 

@@ -54,9 +54,10 @@ impl Traffic {
     /// is upgraded.
     fn in_cluster(self, image: &Image) -> Traffic {
         let fits = || (image.brokers().count() + 1) * Traffic::KINDS <= INTERNAL_CONNECTIONS_MAX;
-        match image.feature_level() >= SAFETY_LEVEL || fits() {
-            true => self,
-            false => Traffic::Quorum,
+        if image.feature_level() >= SAFETY_LEVEL || fits() {
+            self
+        } else {
+            Traffic::Quorum
         }
     }
 }

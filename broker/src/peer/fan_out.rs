@@ -49,9 +49,10 @@ impl RemoteBrokers<'_> {
         let forwarding = self.forwarding;
         let mut calls = Vec::new();
         for id in brokers {
-            let timeout = match image.broker(id).is_some_and(|broker| broker.fenced) {
-                true => timeout.min(REPORT_FENCED_TIMEOUT),
-                false => timeout,
+            let timeout = if image.broker(id).is_some_and(|broker| broker.fenced) {
+                timeout.min(REPORT_FENCED_TIMEOUT)
+            } else {
+                timeout
             };
             let mut request = Request::new(message.clone());
             request.set_timeout(timeout);

@@ -42,12 +42,13 @@ pub async fn release(options: ReleaseOptions) -> anyhow::Result<()> {
     let holds = tier.holds(cluster).await;
     let holds = holds.with_context(|| format!("listing the holds on cluster {cluster}"))?;
     let holders: Vec<&str> = holds.iter().map(|hold| hold.holder.as_str()).collect();
-    match holders.is_empty() {
-        true => bail!("there is no hold on the objects of cluster {cluster}"),
-        false => bail!(
+    if holders.is_empty() {
+        bail!("there is no hold on the objects of cluster {cluster}")
+    } else {
+        bail!(
             "cluster {holder} does not hold the objects of cluster {cluster}; holders: {}",
             holders.join(", ")
-        ),
+        )
     }
 }
 

@@ -154,13 +154,14 @@ pub(super) fn open(
     );
     opened.map_err(|error| {
         let mut causes = error.chain().filter_map(|cause| cause.downcast_ref());
-        match causes.any(is_full) {
-            true => error.context(format!(
+        if causes.any(is_full) {
+            error.context(format!(
                 "the disk of the data directory {} is full, and startup must write to it: grow \
                  the volume, or remove unrelated files, and start again; nothing is lost",
                 settings.data_dir.display()
-            )),
-            false => error,
+            ))
+        } else {
+            error
         }
     })
 }

@@ -135,9 +135,10 @@ pub(super) fn open(
         let registration = registration(settings, identity, &network.listeners);
         return Ok((Metadata::Local(local_backend), registration));
     };
-    let (quorum, damage) = match format.is_some() || was_member {
-        true => Quorum::open_or_rejoin(disk.clone(), own_id, incarnation)?,
-        false => (Quorum::join(disk.clone(), own_id)?, Vec::new()),
+    let (quorum, damage) = if format.is_some() || was_member {
+        Quorum::open_or_rejoin(disk.clone(), own_id, incarnation)?
+    } else {
+        (Quorum::join(disk.clone(), own_id)?, Vec::new())
     };
     for damage in damage {
         let message = format!(

@@ -213,12 +213,11 @@ impl Driver {
         if self.parts.tier.state.has_lost_ownership() || !self.is_confirmed(now_ms) {
             return;
         }
-        let handles = match only_woken {
-            true => {
-                let handles = keys.iter().map(|key| self.parts.registry.get(*key));
-                handles.flatten().collect()
-            }
-            false => self.parts.registry.handles(),
+        let handles = if only_woken {
+            let handles = keys.iter().map(|key| self.parts.registry.get(*key));
+            handles.flatten().collect()
+        } else {
+            self.parts.registry.handles()
         };
         let due = self.due_partitions(image, handles);
         for chunk in due.chunks(TIER_CONCURRENT_VIEWS_MAX) {

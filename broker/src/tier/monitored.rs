@@ -104,9 +104,10 @@ struct MonitoredWriter {
 
 impl MonitoredWriter {
     fn request_kind(&self) -> RequestKind {
-        match self.sent_bytes > PART_BYTES {
-            true => RequestKind::Multipart,
-            false => RequestKind::Write,
+        if self.sent_bytes > PART_BYTES {
+            RequestKind::Multipart
+        } else {
+            RequestKind::Write
         }
     }
 }

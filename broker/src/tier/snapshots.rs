@@ -37,9 +37,10 @@ impl Snapshots {
         if self.running.is_some() || self.written == Some(revision) {
             return None;
         }
-        let min_interval_ms = match image.topics().all(|topic| self.is_uploaded(topic)) {
-            true => interval_ms,
-            false => TOPIC_DELAY_MS.min(interval_ms),
+        let min_interval_ms = if image.topics().all(|topic| self.is_uploaded(topic)) {
+            interval_ms
+        } else {
+            TOPIC_DELAY_MS.min(interval_ms)
         };
         if self
             .last_planned_ms

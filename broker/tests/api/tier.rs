@@ -134,9 +134,10 @@ fn files(dir: &Path) -> Vec<PathBuf> {
             continue;
         };
         for entry in entries.map(Result::unwrap) {
-            match entry.file_type().unwrap().is_dir() {
-                true => dirs.push(entry.path()),
-                false => found.push(entry.path()),
+            if entry.file_type().unwrap().is_dir() {
+                dirs.push(entry.path())
+            } else {
+                found.push(entry.path())
             }
         }
     }

@@ -117,9 +117,10 @@ impl Request {
         };
         let key = format!("AWS4{secret}").into_bytes();
         let key = scope.split('/').fold(key, |key, part| sign(&key, part));
-        match field("Signature")? == hex(&sign(&key, &to_sign.join("\n"))) {
-            true => Ok(()),
-            false => Err(S3Error("SignatureDoesNotMatch")),
+        if field("Signature")? == hex(&sign(&key, &to_sign.join("\n"))) {
+            Ok(())
+        } else {
+            Err(S3Error("SignatureDoesNotMatch"))
         }
     }
 }

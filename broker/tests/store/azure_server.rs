@@ -155,9 +155,10 @@ impl State {
             }
             (&Method::DELETE, _) if is_directory => {
                 let below = format!("{key}/");
-                match self.blobs.keys().any(|blob| blob.starts_with(&below)) {
-                    true => error_response(409, "DirectoryIsNotEmpty"),
-                    false => empty(202),
+                if self.blobs.keys().any(|blob| blob.starts_with(&below)) {
+                    error_response(409, "DirectoryIsNotEmpty")
+                } else {
+                    empty(202)
                 }
             }
             (&Method::DELETE, Some(_)) => {
@@ -222,9 +223,10 @@ impl State {
         for (name, &is_blob) in remaining.by_ref().take(page) {
             last = Some(name.clone());
             let name = name.clone();
-            match name.ends_with('/') {
-                true => listed.blob_prefix.push(BlobPrefix { name }),
-                false => listed.blob.push(Blob::new(name, is_blob)),
+            if name.ends_with('/') {
+                listed.blob_prefix.push(BlobPrefix { name })
+            } else {
+                listed.blob.push(Blob::new(name, is_blob))
             }
         }
         let document = EnumerationResults {

@@ -245,9 +245,10 @@ fn snapshot_of(
     revision: u64,
     image: Bytes,
 ) -> Result<Snapshot, String> {
-    match uuid(stored_cluster)? == cluster {
-        true => Ok(Snapshot { revision, image }),
-        false => Err("belongs to another cluster".to_owned()),
+    if uuid(stored_cluster)? == cluster {
+        Ok(Snapshot { revision, image })
+    } else {
+        Err("belongs to another cluster".to_owned())
     }
 }
 
@@ -297,9 +298,10 @@ pub async fn newest_manifest(
         };
         let manifest = Manifest::decode(&bytes).and_then(|manifest| {
             let expected = keys::manifest(manifest.cluster, manifest.key, manifest.number);
-            match expected == *object {
-                true => Ok(manifest),
-                false => Err("is a manifest that does not match its key".to_owned()),
+            if expected == *object {
+                Ok(manifest)
+            } else {
+                Err("is a manifest that does not match its key".to_owned())
             }
         });
         let rank = |manifest: &Manifest| (manifest.leader_epoch, manifest.number);

@@ -141,12 +141,13 @@ impl Tier {
     /// as critical as they are.
     pub(crate) async fn verify_small(&self, object: &str, sent: &Bytes) -> Result<(), TierError> {
         let stored = self.store().read(object, 0..sent.len() as u64 + 1).await?;
-        match planted::instead(Bug::SkipVerifyManifest, stored == *sent, true) {
-            true => Ok(()),
-            false => Err(TierError::Unverified {
+        if planted::instead(Bug::SkipVerifyManifest, stored == *sent, true) {
+            Ok(())
+        } else {
+            Err(TierError::Unverified {
                 object: object.to_owned(),
                 detail: "the contents differ".to_owned(),
-            }),
+            })
         }
     }
 }

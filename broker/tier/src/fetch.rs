@@ -228,9 +228,10 @@ impl ObjectReader<'_> {
             }
             position += header.size_bytes as u64;
             offset = header.end_offset();
-            window = match header.size_bytes <= window.len() {
-                true => window.slice(header.size_bytes..),
-                false => self.bytes(position, CHUNK_BYTES as usize).await?,
+            window = if header.size_bytes <= window.len() {
+                window.slice(header.size_bytes..)
+            } else {
+                self.bytes(position, CHUNK_BYTES as usize).await?
             };
         };
         if header.size_bytes > bytes_max && !at_least_one {

@@ -254,9 +254,10 @@ impl Manifest {
 /// Returns the bytes of a segment at `base` that are known to be above `start`. Returns 0 if it
 /// starts lower, so that retention never deletes too much.
 pub(crate) fn bytes_above(start: Offset, base: Offset, bytes: u64) -> u64 {
-    match planted::instead(Bug::RetainCountsOverlap, base < start, false) {
-        true => 0,
-        false => bytes,
+    if planted::instead(Bug::RetainCountsOverlap, base < start, false) {
+        0
+    } else {
+        bytes
     }
 }
 

@@ -47,9 +47,10 @@ impl Members {
     /// Checks that the quorum has recently confirmed this broker's leaderships.
     pub(crate) fn check_confirmed(&self, now_ms: u64) -> Result<(), TierError> {
         let unconfirmed_ms = now_ms.saturating_sub(self.confirmed_ms);
-        match unconfirmed_ms <= CONFIRMED_AGE_MS_MAX {
-            true => Ok(()),
-            false => Err(TierError::Unconfirmed { unconfirmed_ms }),
+        if unconfirmed_ms <= CONFIRMED_AGE_MS_MAX {
+            Ok(())
+        } else {
+            Err(TierError::Unconfirmed { unconfirmed_ms })
         }
     }
 
@@ -66,9 +67,10 @@ impl Members {
         if planted::instead(Bug::OwnerOfAnyHistory, epoch <= registered, true) {
             return Ok(());
         }
-        match epoch > self.revision {
-            true => Err(TierError::UnknownOwner { broker, epoch }),
-            false => Err(TierError::Superseded),
+        if epoch > self.revision {
+            Err(TierError::UnknownOwner { broker, epoch })
+        } else {
+            Err(TierError::Superseded)
         }
     }
 

@@ -205,10 +205,11 @@ impl Indexer {
         let mut rest = batches.clone();
         for header in headwater_record::headers(batches) {
             let bytes = rest.split_to(header.size_bytes.min(rest.len()));
-            let max_ms = match header.has_unset_max_timestamp() {
-                true => Batch::verify(bytes, header.size_bytes)
-                    .map_or(header.base_timestamp_ms, |batch| batch.max_timestamp_ms()),
-                false => header.max_timestamp_ms,
+            let max_ms = if header.has_unset_max_timestamp() {
+                Batch::verify(bytes, header.size_bytes)
+                    .map_or(header.base_timestamp_ms, |batch| batch.max_timestamp_ms())
+            } else {
+                header.max_timestamp_ms
             };
             self.add_batch(&header, max_ms);
         }

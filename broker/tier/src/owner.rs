@@ -88,9 +88,10 @@ impl Ownership {
         members.check(other)?;
         let previous = self.peers.insert(other.broker, other);
         // The same epoch for two processes means that the history has diverged.
-        match previous.is_some_and(|previous| previous.epoch == other.epoch && previous != other) {
-            true => Err(TierError::Superseded),
-            false => Ok(()),
+        if previous.is_some_and(|previous| previous.epoch == other.epoch && previous != other) {
+            Err(TierError::Superseded)
+        } else {
+            Ok(())
         }
     }
 
@@ -193,12 +194,13 @@ impl Tier {
         if let Ok(record) = decode(&bytes) {
             return Ok(OwnerSlot::Record(record));
         }
-        match read().await? == bytes {
-            true => Ok(OwnerSlot::FailedAttempt),
-            false => Err(TierError::Unverified {
+        if read().await? == bytes {
+            Ok(OwnerSlot::FailedAttempt)
+        } else {
+            Err(TierError::Unverified {
                 object: key.clone(),
                 detail: "reads differently each time".to_owned(),
-            }),
+            })
         }
     }
 
@@ -242,9 +244,10 @@ fn from_wire(message: &wire::Owner) -> Result<Owner, String> {
     Ok(Owner {
         broker: if is_legacy { 1 } else { message.broker },
         epoch: message.broker_epoch,
-        process: match is_legacy {
-            true => Uuid::nil(),
-            false => wire::uuid(&message.process)?,
+        process: if is_legacy {
+            Uuid::nil()
+        } else {
+            wire::uuid(&message.process)?
         },
     })
 }

@@ -168,9 +168,10 @@ impl Tier {
             let object = keys::manifest(self.cluster, key, number);
             let bytes = self.read_small(&object, FRAME_BYTES_MAX).await?;
             let manifest = Manifest::decode(&bytes).and_then(|manifest| {
-                match manifest.key == key && manifest.number == number {
-                    true => Ok(manifest),
-                    false => Err("is a manifest that does not match its key".to_owned()),
+                if manifest.key == key && manifest.number == number {
+                    Ok(manifest)
+                } else {
+                    Err("is a manifest that does not match its key".to_owned())
                 }
             });
             let manifest = manifest.map_err(damaged(&object))?;
@@ -236,9 +237,10 @@ impl Tier {
             let end = entry.segment_bytes + u64::from(entry.footer_bytes).min(FOOTER_BYTES_MAX);
             let bytes = self.store.read(&object, entry.segment_bytes..end).await?;
             let footer = Footer::decode(&bytes).and_then(|footer| {
-                match footer.key == key && footer.base_offset == entry.base_offset {
-                    true => Ok(footer),
-                    false => Err("has the footer of another segment".to_owned()),
+                if footer.key == key && footer.base_offset == entry.base_offset {
+                    Ok(footer)
+                } else {
+                    Err("has the footer of another segment".to_owned())
                 }
             });
             Ok(Meta::Footer(Arc::new(footer.map_err(damaged(&object))?)))

@@ -178,9 +178,10 @@ impl Tier {
             footer_bytes: entry.footer_bytes,
             crc: entry.crc,
         };
-        match trailer == expected_trailer.encode() {
-            true => Ok(()),
-            false => Err(unverified("the trailer differs".to_owned())),
+        if trailer == expected_trailer.encode() {
+            Ok(())
+        } else {
+            Err(unverified("the trailer differs".to_owned()))
         }
     }
 }

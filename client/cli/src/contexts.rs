@@ -92,9 +92,10 @@ impl Contexts {
             .find(|context| context.name == name)
             .ok_or_else(|| {
                 let names: Vec<_> = self.contexts.iter().map(|c| c.name.as_str()).collect();
-                let known = match names.is_empty() {
-                    true => "there are no contexts yet".to_owned(),
-                    false => format!("the contexts are {}", names.join(", ")),
+                let known = if names.is_empty() {
+                    "there are no contexts yet".to_owned()
+                } else {
+                    format!("the contexts are {}", names.join(", "))
                 };
                 Failure::new(format!("there is no context {name}"))
                     .exit(Exit::NotFound)

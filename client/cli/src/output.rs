@@ -76,9 +76,10 @@ pub(crate) async fn stdout_closed() -> Failure {
         // Not a pipe: a file has no reader that could exit.
         Err(_) => false,
     };
-    match closed {
-        true => std::io::Error::from(std::io::ErrorKind::BrokenPipe).into(),
-        false => std::future::pending().await,
+    if closed {
+        std::io::Error::from(std::io::ErrorKind::BrokenPipe).into()
+    } else {
+        std::future::pending().await
     }
 }
 

@@ -49,9 +49,10 @@ impl Session {
     /// Resolves the cluster to connect to.
     pub(crate) fn target(&self) -> Outcome<Target> {
         let needs_file = self.flags.endpoint.is_none();
-        let contexts = match needs_file {
-            true => Contexts::path().and_then(|path| Contexts::load(&path)),
-            false => Ok(Contexts::default()),
+        let contexts = if needs_file {
+            Contexts::path().and_then(|path| Contexts::load(&path))
+        } else {
+            Ok(Contexts::default())
         };
         let env = Selection::from_env();
         // Without a home directory there are no contexts, which is an error only if one is

@@ -21,9 +21,10 @@ pub(crate) fn parse_timestamp(text: &str, now: Timestamp, zone: &TimeZone) -> Re
     if let Some(distance) = text.strip_prefix(['-', '+']) {
         let distance_ms = parse_duration(distance)?.as_millis();
         let distance_ms = i64::try_from(distance_ms).unwrap_or(i64::MAX);
-        return Ok(match text.starts_with('-') {
-            true => now.as_millisecond().saturating_sub(distance_ms),
-            false => now.as_millisecond().saturating_add(distance_ms),
+        return Ok(if text.starts_with('-') {
+            now.as_millisecond().saturating_sub(distance_ms)
+        } else {
+            now.as_millisecond().saturating_add(distance_ms)
         });
     }
     if text.bytes().all(|byte| byte.is_ascii_digit()) {

@@ -78,10 +78,11 @@ impl Admin {
 }
 
 fn check_entry_count<A>(expected: usize, responses: Vec<A>) -> Result<Vec<A>, Error> {
-    match responses.len() == expected {
-        true => Ok(responses),
-        false => Err(Error::protocol(
+    if responses.len() == expected {
+        Ok(responses)
+    } else {
+        Err(Error::protocol(
             "the response does not have one entry for each request",
-        )),
+        ))
     }
 }

@@ -63,16 +63,15 @@ pub(super) async fn create_cursors(
         .map(|(it, position)| (*it, *position))
         .collect();
     let positions = offsets(admin, &topic.name, &queries).await?;
-    let ends = match until_latest {
-        true => {
-            let queries: Vec<_> = starts.keys().map(|it| (*it, Position::Latest)).collect();
-            offsets(admin, &topic.name, &queries)
-                .await?
-                .into_iter()
-                .map(Some)
-                .collect()
-        }
-        false => vec![None; positions.len()],
+    let ends = if until_latest {
+        let queries: Vec<_> = starts.keys().map(|it| (*it, Position::Latest)).collect();
+        offsets(admin, &topic.name, &queries)
+            .await?
+            .into_iter()
+            .map(Some)
+            .collect()
+    } else {
+        vec![None; positions.len()]
     };
     let ranges = starts.keys().zip(positions).zip(ends);
     let cursors = ranges.map(|((partition, position), until)| PartitionCursor {
@@ -122,9 +121,10 @@ async fn offsets(
         .copied()
         .filter(|(_, position)| !matches!(position, Position::Offset(_)))
         .collect();
-    let responses = match unresolved.is_empty() {
-        true => Vec::new(),
-        false => admin.list_offsets(topic, &unresolved).await?,
+    let responses = if unresolved.is_empty() {
+        Vec::new()
+    } else {
+        admin.list_offsets(topic, &unresolved).await?
     };
     let mut responses = responses.into_iter();
     let mut offset_of = |position: &Position| match position {

@@ -294,9 +294,10 @@ impl Subscription {
                 }),
             }
         }
-        let heartbeat_max = match self.settings.brokers.has_multiple() {
-            true => HEARTBEAT_IN_CLUSTER_MAX,
-            false => HEARTBEAT_MAX,
+        let heartbeat_max = if self.settings.brokers.has_multiple() {
+            HEARTBEAT_IN_CLUSTER_MAX
+        } else {
+            HEARTBEAT_MAX
         };
         let heartbeat = heartbeat_max.min(self.settings.request_timeout / HEARTBEATS_MISSED);
         v1::SubscribeRequest {

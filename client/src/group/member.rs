@@ -291,9 +291,10 @@ impl Member {
         owned.is_stopped = true;
         let is_remote = owned.remote.is_some();
         self.drop_queued(|item| *item == partition);
-        match is_remote {
-            true => self.start_remote(&partition, position),
-            false => self.seeks.push((partition, position)),
+        if is_remote {
+            self.start_remote(&partition, position)
+        } else {
+            self.seeks.push((partition, position))
         }
     }
 
@@ -680,9 +681,10 @@ impl Member {
         let busy = self
             .busy_since
             .map(|since| since + self.settings.processing_max);
-        let commit = match self.commit_wanted {
-            true => Some(self.commit_after),
-            false => self.commit_at,
+        let commit = if self.commit_wanted {
+            Some(self.commit_after)
+        } else {
+            self.commit_at
         };
         let times = [Some(self.heartbeat_at), commit, busy];
         times

@@ -464,13 +464,14 @@ impl State {
 /// Checks a batch size against the topic's limit.
 fn check_size(bytes: usize, limit: usize) -> Result<(), Error> {
     let limit_name = "the topic's message_bytes_max";
-    match bytes > limit {
-        true => Err(Error::RecordTooLarge {
+    if bytes > limit {
+        Err(Error::RecordTooLarge {
             bytes,
             limit,
             limit_name,
-        }),
-        false => Ok(()),
+        })
+    } else {
+        Ok(())
     }
 }
 

@@ -26,10 +26,11 @@ impl Granted {
     /// producer has claimed the name in between.
     pub(super) fn follows(self, earlier: Identity) -> bool {
         let epoch = i32::from(self.identity.epoch);
-        let epochs_used = match self.identity.id == earlier.id {
-            true => epoch - i32::from(earlier.epoch),
+        let epochs_used = if self.identity.id == earlier.id {
+            epoch - i32::from(earlier.epoch)
+        } else {
             // The epochs were exhausted, or the cluster was restored and has forgotten the name.
-            false => epoch + 1,
+            epoch + 1
         };
         (1..=self.requests).contains(&epochs_used)
     }

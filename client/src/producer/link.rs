@@ -115,9 +115,10 @@ impl Link {
 
     /// The time without progress while requests are outstanding.
     pub(super) fn silent_for(&self, now: BootTime) -> Duration {
-        match self.routes.is_empty() {
-            true => Duration::ZERO,
-            false => now.since(self.last_progress),
+        if self.routes.is_empty() {
+            Duration::ZERO
+        } else {
+            now.since(self.last_progress)
         }
     }
 

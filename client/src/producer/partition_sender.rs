@@ -347,9 +347,10 @@ impl PartitionSender {
                 "OUT_OF_ORDER_SEQUENCE" | "SEQUENCE_REUSED" | "FENCED"
             );
         // Retrying is safe with idempotence, because a sequence number is never stored twice.
-        let retriable = match outcome_unknown {
-            true => self.idempotent,
-            false => error.retriable || order_broken,
+        let retriable = if outcome_unknown {
+            self.idempotent
+        } else {
+            error.retriable || order_broken
         };
         let error = Error::from(error);
 
@@ -378,9 +379,10 @@ impl PartitionSender {
             .remove(index)
             .expect("the caller has found it");
         self.repair = self.repair.max(Repair::Renumber);
-        let error = match sent.maybe_stored {
-            true => self.outcome_unknown(&sent.batch, &error.to_string()),
-            false => error,
+        let error = if sent.maybe_stored {
+            self.outcome_unknown(&sent.batch, &error.to_string())
+        } else {
+            error
         };
         resolved.push((sent.ticket, Err(error)));
     }

@@ -182,12 +182,13 @@ pub(crate) fn wait_until_serving(
 /// Kills a server (like a power loss, except for the page cache) or stops it gracefully, and waits
 /// for it to exit.
 pub(crate) fn terminate(process: &mut Process, kill: bool) -> Result<()> {
-    match kill {
-        true => drop(process.kill()),
-        false => ensure!(
+    if kill {
+        drop(process.kill());
+    } else {
+        ensure!(
             process.stop(SERVER_TIMEOUT).is_some(),
             "a server did not stop in time"
-        ),
+        );
     }
     Ok(())
 }

@@ -180,8 +180,9 @@ fn run(tool: &Path, endpoint: &str, line: &str) -> Result<String, String> {
         .unwrap();
     let [stdout, stderr] =
         [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
-    match output.status.success() {
-        true => Ok(stdout.into_owned()),
-        false => Err(format!("{command:?}: {}\n{stdout}{stderr}", output.status)),
+    if output.status.success() {
+        Ok(stdout.into_owned())
+    } else {
+        Err(format!("{command:?}: {}\n{stdout}{stderr}", output.status))
     }
 }

@@ -92,9 +92,10 @@ impl Batch {
         checked.put_i32(self.producer.2);
         checked.put_i32(self.count);
         let records: Vec<u8> = self.records.iter().flat_map(record).collect();
-        checked.extend(match self.is_compressed {
-            true => gzip(&records),
-            false => records,
+        checked.extend(if self.is_compressed {
+            gzip(&records)
+        } else {
+            records
         });
         let mut bytes = Vec::new();
         bytes.put_i64(self.base_offset);

@@ -43,9 +43,12 @@ impl Codec {
     }
 
     fn encode(self, field: &Field, value: &Value, out: &mut Vec<u8>) {
-        let mut put_length = |length: Option<usize>, width| match self.is_flexible {
-            true => put_varint(out, length.map_or(0, |it| it as u64 + 1)),
-            false => out.put_int(length.map_or(-1, |it| it as i64), width),
+        let mut put_length = |length: Option<usize>, width| {
+            if self.is_flexible {
+                put_varint(out, length.map_or(0, |it| it as u64 + 1))
+            } else {
+                out.put_int(length.map_or(-1, |it| it as i64), width)
+            }
         };
         match field.kind() {
             Type::Bool => out.put_u8(value.as_bool().unwrap().into()),
@@ -91,9 +94,10 @@ impl Codec {
 
     fn decode(self, field: &Field, input: &mut &[u8]) -> Value {
         let get_length = |input: &mut &[u8], width| {
-            let length = match self.is_flexible {
-                true => get_varint(input).checked_sub(1),
-                false => usize::try_from(input.get_int(width)).ok(),
+            let length = if self.is_flexible {
+                get_varint(input).checked_sub(1)
+            } else {
+                usize::try_from(input.get_int(width)).ok()
             };
             let is_nullable = field.nullable_versions.contains(self.version);
             assert!(length.is_some() || is_nullable, "{} is null", field.name);

@@ -184,12 +184,11 @@ fn waits_for_others(
     connection: &Connection,
 ) -> bool {
     wait().until_blocking("a response or a new member", || {
-        match connection.is_readable() {
-            true => Some(false),
-            false => {
-                let members = members(&client.describe_group(coordinator, group));
-                (members > members_before).then_some(true)
-            }
+        if connection.is_readable() {
+            Some(false)
+        } else {
+            let members = members(&client.describe_group(coordinator, group));
+            (members > members_before).then_some(true)
         }
     })
 }

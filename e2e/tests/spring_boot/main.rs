@@ -60,9 +60,10 @@ async fn kill_under_load(database: Database, brokers: usize) {
             customers.allow(between.len());
             customers.wait_for(rng.random_range(between)).await;
             // Each process once, then random ones.
-            let victim = match kill < shop.processes() {
-                true => kill,
-                false => rng.random_range(0..shop.processes()),
+            let victim = if kill < shop.processes() {
+                kill
+            } else {
+                rng.random_range(0..shop.processes())
             };
             shop.kill_and_restart(victim);
         }

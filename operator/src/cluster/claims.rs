@@ -54,9 +54,10 @@ pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, desire
             from: requested,
             // Kubernetes allows lowering the request of an unfinished expansion, but only to a size
             // above the current capacity.
-            size: match is_too_small {
-                true => desired.to_owned(),
-                false => one_byte_more(&capacity),
+            size: if is_too_small {
+                desired.to_owned()
+            } else {
+                one_byte_more(&capacity)
             },
             capacity,
         };

@@ -353,8 +353,9 @@ fn address(pod: Option<&Pod>) -> Option<String> {
             .is_some_and(|state| state.running.is_some())
     });
     let ip = status.pod_ip.as_deref().filter(|_| running)?;
-    Some(match ip.contains(':') {
-        true => format!("[{ip}]:{INTERNAL_PORT}"),
-        false => format!("{ip}:{INTERNAL_PORT}"),
+    Some(if ip.contains(':') {
+        format!("[{ip}]:{INTERNAL_PORT}")
+    } else {
+        format!("{ip}:{INTERNAL_PORT}")
     })
 }

@@ -124,22 +124,24 @@ async fn resize_claim(
         .await
     {
         Ok(_) => {
-            let reason = match is_expansion {
-                true => "ClaimGrown",
-                false => "GrowthTakenBack",
+            let reason = if is_expansion {
+                "ClaimGrown"
+            } else {
+                "GrowthTakenBack"
             };
             let note = format!("changed the storage request of claim {name} from {from} to {size}");
             events::normal(context, cluster, reason, note).await;
             Ok(disk(is_expansion.then(|| expanding(&capacity))))
         }
         Err(kube::Error::Api(rejection)) if matches!(rejection.code, 403 | 422) => {
-            Ok(match is_expansion {
-                true => ResizeOutcome {
+            Ok(if is_expansion {
+                ResizeOutcome {
                     template: from,
                     readiness: Some(rejected(&capacity, &rejection.message)),
-                },
+                }
+            } else {
                 // The volume is large enough. Its claim keeps the larger request.
-                false => disk(None),
+                disk(None)
             })
         }
         Err(error) => Err(error.into()),

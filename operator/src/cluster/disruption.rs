@@ -135,9 +135,10 @@ async fn set_budget(
             .as_ref()
             .is_some_and(|quorum| slot.is_pending_capacity(quorum))
     };
-    let unavailable = match allows_one {
-        true => 1 + desired.iter().filter(is_pending).count() as i32,
-        false => 0,
+    let unavailable = if allows_one {
+        1 + desired.iter().filter(is_pending).count() as i32
+    } else {
+        0
     };
     let budget = serde_json::to_value(build::disruption_budget(cluster, unavailable))?;
     Ok(children::ensure(context, cluster, &budget).await?.err())

@@ -78,13 +78,14 @@ fn finding_key(finding: &Finding) -> (Severity, &str, &str) {
 /// Messages contain durations and byte counts, so tracking them would rewrite the status
 /// constantly.
 pub(super) fn next(old: &[Finding], current: Vec<Finding>) -> Vec<Finding> {
-    match old
+    if old
         .iter()
         .map(finding_key)
         .eq(current.iter().map(finding_key))
     {
-        true => old.to_vec(),
-        false => current,
+        old.to_vec()
+    } else {
+        current
     }
 }
 

@@ -172,9 +172,10 @@ async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, E
 
     let observed = dereference::dereference(context, cluster).await?;
     let key = (namespace, cluster.name_any());
-    match observed.is_foreign_cluster() {
-        true => context.directory.mark_deleted(key),
-        false => context.directory.update(key, observed.serving.clone()),
+    if observed.is_foreign_cluster() {
+        context.directory.mark_deleted(key);
+    } else {
+        context.directory.update(key, observed.serving.clone());
     }
     let outcome = converge::converge(context, cluster, &observed).await?;
     let old = cluster.status.clone().unwrap_or_default();

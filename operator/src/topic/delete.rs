@@ -78,19 +78,18 @@ async fn delete_bound_topic(
         return Ok(("TopicRetained", note));
     };
     Ok(
-        match context
+        if context
             .brokers
             .delete_topic(endpoint, name.clone(), id.clone())
             .await?
         {
-            true => (
+            (
                 "TopicDeleted",
                 format!("deleted topic {name}, id {id}, and its records"),
-            ),
-            false => {
-                let note = format!("topic {name} with id {id} no longer exists");
-                ("TopicRetained", note)
-            }
+            )
+        } else {
+            let note = format!("topic {name} with id {id} no longer exists");
+            ("TopicRetained", note)
         },
     )
 }

@@ -61,9 +61,10 @@ pub(super) fn notice(
 impl Notice {
     /// Publishes the notice as an event on the Topic.
     pub(super) async fn publish(self, context: &Context, topic: &Topic) {
-        match self.is_warning {
-            true => events::warning(context, topic, REASON, self.note).await,
-            false => events::normal(context, topic, REASON, self.note).await,
+        if self.is_warning {
+            events::warning(context, topic, REASON, self.note).await
+        } else {
+            events::normal(context, topic, REASON, self.note).await
         }
     }
 }

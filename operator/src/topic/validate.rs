@@ -45,9 +45,10 @@ pub(super) fn validate(topic: &Topic, observed: &ObservedState) -> Result<ValidT
     let spec = &topic.spec;
     let (cluster_namespace, cluster_name) = topic.cluster();
     let topic_namespace = topic.metadata.namespace.as_deref().unwrap_or_default();
-    let remedy = match topic.is_bound() {
-        true => "declare a new Topic with another",
-        false => "set another",
+    let remedy = if topic.is_bound() {
+        "declare a new Topic with another"
+    } else {
+        "set another"
     };
     let cluster = match &observed.cluster {
         ClusterLookup::Present(cluster) => cluster,

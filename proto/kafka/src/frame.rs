@@ -46,9 +46,10 @@ pub fn frame_bytes(head: [u8; HEAD_BYTES], produce_bytes_max: usize) -> Result<u
     if bytes < FRAME_BYTES_MIN {
         return Err(FrameError::TooShort { length });
     }
-    let max = match key == ApiKey::Produce as i16 {
-        true => produce_bytes_max,
-        false => PLAIN_FRAME_BYTES_MAX,
+    let max = if key == ApiKey::Produce as i16 {
+        produce_bytes_max
+    } else {
+        PLAIN_FRAME_BYTES_MAX
     };
     if bytes <= max {
         return Ok(bytes);

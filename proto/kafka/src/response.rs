@@ -23,9 +23,10 @@ impl Response {
         );
         // A client that requests an unknown `ApiVersions` version decodes the response as the
         // oldest one.
-        let version = match api.versions().contains(&header.version) {
-            true => header.version,
-            false => *api.versions().start(),
+        let version = if api.versions().contains(&header.version) {
+            header.version
+        } else {
+            *api.versions().start()
         };
         let is_flexible = api.is_flexible(version);
         let mut writer = Writer::new(version, is_flexible);

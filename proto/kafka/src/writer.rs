@@ -86,11 +86,11 @@ impl Writer {
         if bytes > max {
             return Err(self.error(Problem::TooLong { bytes, max }));
         }
-        match self.is_flexible {
-            true => self.varint(length.map_or(0, |length| length as u32 + 1)),
-            false => self
-                .bytes
-                .put_i32(length.map_or(-1, |length| length as i32)),
+        if self.is_flexible {
+            self.varint(length.map_or(0, |length| length as u32 + 1));
+        } else {
+            self.bytes
+                .put_i32(length.map_or(-1, |length| length as i32));
         }
         Ok(())
     }
@@ -113,11 +113,11 @@ impl Wire for Writer {
             let max = STRING_BYTES_MAX;
             return Err(self.error(Problem::TooLong { bytes, max }));
         }
-        match self.is_flexible {
-            true => self.varint(length.map_or(0, |length| length as u32 + 1)),
-            false => self
-                .bytes
-                .put_i16(length.map_or(-1, |length| length as i16)),
+        if self.is_flexible {
+            self.varint(length.map_or(0, |length| length as u32 + 1));
+        } else {
+            self.bytes
+                .put_i16(length.map_or(-1, |length| length as i16));
         }
         self.bytes
             .put_slice(value.as_deref().unwrap_or_default().as_bytes());

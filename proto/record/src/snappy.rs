@@ -102,9 +102,10 @@ fn uncompressed_size(block: &[u8]) -> Result<usize, RecordError> {
 /// the first error.
 fn blocks(compressed: &[u8]) -> impl Iterator<Item = Result<&[u8], RecordError>> {
     let framed = compressed.starts_with(MAGIC);
-    let mut rest = match framed {
-        true => compressed.get(HEADER.len()..).unwrap_or_default(),
-        false => compressed,
+    let mut rest = if framed {
+        compressed.get(HEADER.len()..).unwrap_or_default()
+    } else {
+        compressed
     };
     iter::from_fn(move || {
         let all = mem::take(&mut rest);

@@ -194,9 +194,10 @@ impl<M: Message + Default> Receiving<M> {
         if let Some(status) = status.filter(|status| status.code() != Code::Ok) {
             return Err(status);
         }
-        match self.length.is_some() || self.buffered().has_remaining() {
-            true => Err(Status::internal("the stream ends within a message")),
-            false => Ok(None),
+        if self.length.is_some() || self.buffered().has_remaining() {
+            Err(Status::internal("the stream ends within a message"))
+        } else {
+            Ok(None)
         }
     }
 }

@@ -117,9 +117,10 @@ impl BucketClient {
     /// Returns the bytes as they arrive at the store, possibly corrupted.
     fn as_stored(&self, bytes: Bytes) -> Bytes {
         let chance = self.world.weather().corrupt_write;
-        match !bytes.is_empty() && self.world.strikes(Fault::CorruptWrite, chance) {
-            true => flipped(&self.world, &bytes),
-            false => bytes,
+        if !bytes.is_empty() && self.world.strikes(Fault::CorruptWrite, chance) {
+            flipped(&self.world, &bytes)
+        } else {
+            bytes
         }
     }
 }
@@ -258,17 +259,16 @@ impl ObjectWriter for Writer {
         world.sleep(world.draw(|rng| rng.below(10))).await;
         let weather = world.weather();
         let away = world.now_ms() < weather.outage_until_ms;
-        match away || world.strikes(Fault::ErrorBefore, weather.error_before / 2) {
-            true => {
-                let kind = StoreErrorKind::Unavailable;
-                Err(StoreError::new(
-                    kind,
-                    "write",
-                    &self.key,
-                    "the connection broke",
-                ))
-            }
-            false => Ok(()),
+        if away || world.strikes(Fault::ErrorBefore, weather.error_before / 2) {
+            let kind = StoreErrorKind::Unavailable;
+            Err(StoreError::new(
+                kind,
+                "write",
+                &self.key,
+                "the connection broke",
+            ))
+        } else {
+            Ok(())
         }
     }
 
@@ -278,12 +278,11 @@ impl ObjectWriter for Writer {
             // A partial object becomes visible, whatever the response says.
             self.leave_half();
             if self.is_done {
-                return match world.draw(|rng| rng.per_mille(500)) {
-                    true => Ok(()),
-                    false => {
-                        let kind = StoreErrorKind::Unavailable;
-                        Err(StoreError::new(kind, "close", &self.key, "no answer"))
-                    }
+                return if world.draw(|rng| rng.per_mille(500)) {
+                    Ok(())
+                } else {
+                    let kind = StoreErrorKind::Unavailable;
+                    Err(StoreError::new(kind, "close", &self.key, "no answer"))
                 };
             }
         }

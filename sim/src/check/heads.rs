@@ -141,12 +141,13 @@ impl Check {
         named.sort_unstable();
         let count = named.len();
         named.dedup();
-        match named.len() == count {
-            true => Ok(Named {
+        if named.len() == count {
+            Ok(Named {
                 entries,
                 keys: named,
-            }),
-            false => Err("the head names an object twice".to_owned()),
+            })
+        } else {
+            Err("the head names an object twice".to_owned())
         }
     }
 

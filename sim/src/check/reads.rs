@@ -24,12 +24,13 @@ impl Check {
             rest = behind;
             at = batch.header().end_offset();
         }
-        match rest.is_empty() && at == slice.next_offset {
-            true => Ok(()),
-            false => Err(format!(
+        if rest.is_empty() && at == slice.next_offset {
+            Ok(())
+        } else {
+            Err(format!(
                 "a read at {from} went on to {}, committed was up to {at}",
                 slice.next_offset
-            )),
+            ))
         }
     }
 
@@ -50,16 +51,18 @@ impl Check {
                 let fits = entries
                     .next()
                     .is_none_or(|entry| entry.start <= range.start && range.end <= entry.end);
-                match fits && range.contains(&from) {
-                    true => Ok(()),
-                    false => untrue("the range is another"),
+                if fits && range.contains(&from) {
+                    Ok(())
+                } else {
+                    untrue("the range is another")
                 }
             }
             // A read corrupted in transit is retried once, and may be corrupted again.
             TierError::DataLoss { object, .. } | TierError::Damaged { object, .. } => {
-                match bucket.falsified(object) > 0 && bucket.get(object).is_some() {
-                    true => Ok(()),
-                    false => untrue("the object is sound"),
+                if bucket.falsified(object) > 0 && bucket.get(object).is_some() {
+                    Ok(())
+                } else {
+                    untrue("the object is sound")
                 }
             }
             _ => untrue("that is no reason"),

@@ -314,9 +314,10 @@ impl Simulation {
             broker.power_lost.clone_from(&broker.ends);
         }
         broker.still_until_ms = 0;
-        let survival = match loses_power {
-            true => survival,
-            false => Survival::Everything,
+        let survival = if loses_power {
+            survival
+        } else {
+            Survival::Everything
         };
         broker.boots += u64::from(loses_power);
         broker.disk = broker.disk.crash(survival);

@@ -155,9 +155,10 @@ impl Simulation {
             Fault::CutInOneDirection => {
                 let hears = self.rng.below(2) == 0;
                 for other in others {
-                    match hears {
-                        true => self.cut(victim, other, long_ms),
-                        false => self.cut(other, victim, long_ms),
+                    if hears {
+                        self.cut(victim, other, long_ms)
+                    } else {
+                        self.cut(other, victim, long_ms)
                     }
                 }
             }

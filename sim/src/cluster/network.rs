@@ -128,9 +128,10 @@ impl Simulation {
     }
 
     fn delay_ms(&mut self) -> u64 {
-        match self.meets(Fault::MessageLate, self.network.rates.late) {
-            true => self.rng.within(10, 400),
-            false => self.rng.below(3),
+        if self.meets(Fault::MessageLate, self.network.rates.late) {
+            self.rng.within(10, 400)
+        } else {
+            self.rng.below(3)
         }
     }
 

@@ -63,9 +63,10 @@ impl Simulation {
         }
         let replica = &slot.replica;
         let ends = [replica.high_watermark(), replica.log().end(), slot.compared];
-        match ends == [end; 3] {
-            true => Ok(()),
-            false => Err(format!("{key:?} of {id} is at {ends:?}, not {end}")),
+        if ends == [end; 3] {
+            Ok(())
+        } else {
+            Err(format!("{key:?} of {id} is at {ends:?}, not {end}"))
         }
     }
 }

@@ -159,13 +159,12 @@ impl Simulation {
                 continue;
             }
             let bytes_max = if has_records { RESPONSE_BYTES } else { 0 };
-            let read = match has_records {
-                true => {
-                    view.read_copy(fetch.from, bytes_max)
-                        .expect("it is there")
-                        .bytes
-                }
-                false => bytes::Bytes::new(),
+            let read = if has_records {
+                view.read_copy(fetch.from, bytes_max)
+                    .expect("it is there")
+                    .bytes
+            } else {
+                bytes::Bytes::new()
             };
             report.asks &= !has_records;
             report.told = bounds;

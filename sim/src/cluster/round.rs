@@ -126,9 +126,10 @@ impl Simulation {
         }
         storage.rounds.running = Some(round);
         let is_slow = self.brokers[&id].slow_until_ms > self.now_ms;
-        let delay_ms = match is_slow {
-            true => self.rng.within(200, 3_000),
-            false => self.rng.within(1, 6),
+        let delay_ms = if is_slow {
+            self.rng.within(200, 3_000)
+        } else {
+            self.rng.within(1, 6)
         };
         let process = self.process(id).expect("it is up").id;
         self.later(process, delay_ms, Step::Synced);
@@ -151,9 +152,10 @@ impl Simulation {
         }
         let delay_ms = self.rng.below(3);
         let process = self.process(id).expect("it is up").id;
-        match round.syncs.is_empty() {
-            true => self.begin_round(id),
-            false => self.later(process, delay_ms, Step::Marked),
+        if round.syncs.is_empty() {
+            self.begin_round(id)
+        } else {
+            self.later(process, delay_ms, Step::Marked)
         }
     }
 

@@ -67,9 +67,10 @@ impl Simulation {
         };
         let index = self.rng.below(topic.partitions.len() as u64) as usize;
         let is_moving = topic.partitions[index].reassignment().is_some();
-        let count = match is_moving && self.rng.below(2) == 0 {
-            true => 0,
-            false => self.rng.within(2, 3),
+        let count = if is_moving && self.rng.below(2) == 0 {
+            0
+        } else {
+            self.rng.within(2, 3)
         };
         let moves = vec![ReplicaMove {
             partition: topic.id.partition(PartitionIdx(index as u32)),

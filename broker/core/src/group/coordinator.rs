@@ -254,9 +254,10 @@ impl Coordinator {
 
     /// Rejects writes while the disk is full.
     pub(super) fn check_storage(&self) -> Result<(), Rejection> {
-        match self.context.storage_full {
-            true => Err(Rejection::StorageFull),
-            false => Ok(()),
+        if self.context.storage_full {
+            Err(Rejection::StorageFull)
+        } else {
+            Ok(())
         }
     }
 }

@@ -155,9 +155,10 @@ impl Coordinator {
         if existing_bytes < join.subscription.bytes() {
             self.check_growth()?;
         }
-        match existing.is_none() && group.members.len() >= MEMBERS_MAX {
-            true => Err(Rejection::TooManyMembers { group: key.clone() }),
-            false => Ok(()),
+        if existing.is_none() && group.members.len() >= MEMBERS_MAX {
+            Err(Rejection::TooManyMembers { group: key.clone() })
+        } else {
+            Ok(())
         }
     }
 
@@ -243,13 +244,14 @@ pub(super) fn check_timeout(
     got_ms: u32,
     allowed: &std::ops::RangeInclusive<u32>,
 ) -> Result<(), Rejection> {
-    match allowed.contains(&got_ms) {
-        true => Ok(()),
-        false => Err(Rejection::InvalidTimeout {
+    if allowed.contains(&got_ms) {
+        Ok(())
+    } else {
+        Err(Rejection::InvalidTimeout {
             field: field.into(),
             got_ms,
             min_ms: *allowed.start(),
             max_ms: *allowed.end(),
-        }),
+        })
     }
 }

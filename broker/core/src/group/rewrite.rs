@@ -50,9 +50,10 @@ impl Coordinator {
             }
             rewrite.last = Some(key.clone());
         }
-        let end = match planted::instead(Bug::GroupStartEarly, false, true) {
-            true => start,
-            false => self.outbox.end(),
+        let end = if planted::instead(Bug::GroupStartEarly, false, true) {
+            start
+        } else {
+            self.outbox.end()
         };
         self.outbox.subtract_log_bytes(rewrite.log_bytes_before);
         self.outbox

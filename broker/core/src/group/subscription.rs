@@ -144,12 +144,13 @@ impl Subscription {
     /// Creates a classic member's subscription. It may be empty, because such a client resolves
     /// patterns itself.
     pub fn from_topics(topics: Vec<TopicName>) -> Result<Subscription, SubscriptionError> {
-        match topics.is_empty() {
-            true => Ok(Subscription {
+        if topics.is_empty() {
+            Ok(Subscription {
                 topics,
                 pattern: None,
-            }),
-            false => Subscription::new(topics, None),
+            })
+        } else {
+            Subscription::new(topics, None)
         }
     }
 

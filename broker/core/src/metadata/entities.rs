@@ -135,9 +135,10 @@ impl Topic {
     pub fn min_in_sync(&self) -> u32 {
         let default_min = 1 + u32::from(self.default_min_in_sync_is_two);
         let min = self.config.min_in_sync_replicas.unwrap_or(default_min);
-        match self.config.kafka.caps_min_in_sync() {
-            true => min.min(self.replication_factor),
-            false => min,
+        if self.config.kafka.caps_min_in_sync() {
+            min.min(self.replication_factor)
+        } else {
+            min
         }
     }
 
@@ -201,9 +202,10 @@ pub struct Partition {
 impl Partition {
     /// Returns the replicas that the partition has once any move is complete.
     pub fn final_replicas(&self) -> &[BrokerId] {
-        match self.moving_to.is_empty() {
-            true => &self.replicas,
-            false => &self.moving_to,
+        if self.moving_to.is_empty() {
+            &self.replicas
+        } else {
+            &self.moving_to
         }
     }
 }

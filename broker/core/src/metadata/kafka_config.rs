@@ -179,9 +179,10 @@ impl TopicConfig {
             // Any higher minimum may exceed the replication factor later.
             is_exact = print(setting, number) == value && (name != MIN_IN_SYNC || number == 1);
         }
-        match is_exact {
-            true => self.kafka.0.remove(name),
-            false => self.kafka.0.insert(key.name, value.into()),
+        if is_exact {
+            self.kafka.0.remove(name);
+        } else {
+            self.kafka.0.insert(key.name, value.into());
         };
         Ok(())
     }

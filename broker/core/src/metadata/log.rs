@@ -225,9 +225,10 @@ impl EntryLog {
     }
 
     fn check_usable(&self) -> Result<(), MetadataError> {
-        match self.failed {
-            true => Err(MetadataError::Failed),
-            false => Ok(()),
+        if self.failed {
+            Err(MetadataError::Failed)
+        } else {
+            Ok(())
         }
     }
 

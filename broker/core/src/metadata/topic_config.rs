@@ -289,9 +289,10 @@ fn rejected(setting: &Setting, given: i64, replicas: u32) -> ConfigError {
 impl TopicConfig {
     /// Checks that every setting is in range for a topic with this replication factor.
     pub fn validate(&self, replication_factor: u32) -> Result<(), ConfigError> {
-        let replication_factor = match self.kafka.caps_min_in_sync() {
-            true => REPLICATION_FACTOR_MAX,
-            false => replication_factor,
+        let replication_factor = if self.kafka.caps_min_in_sync() {
+            REPLICATION_FACTOR_MAX
+        } else {
+            replication_factor
         };
         for setting in TOPIC_SETTINGS {
             let (min, max, _) = allowed(setting, replication_factor);

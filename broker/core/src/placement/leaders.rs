@@ -65,9 +65,10 @@ impl Layout {
         *count = count.saturating_add_signed(if add { 1 } else { -1 });
         for other in others.iter().filter(|other| self.hosts.contains(other)) {
             let shared = graph.shared.entry((*leader, *other)).or_default();
-            match add {
-                true => shared.insert(index),
-                false => shared.remove(&index),
+            if add {
+                shared.insert(index);
+            } else {
+                shared.remove(&index);
             };
         }
     }

@@ -245,13 +245,14 @@ impl Draft {
     fn check_copies(&self, broker: BrokerId, remedy: &'static str) -> Result<(), Rejected> {
         let lost = self.last_copies_on(broker);
         let topics: BTreeSet<TopicId> = lost.iter().map(|key| TopicId(key.topic)).collect();
-        match topics.is_empty() {
-            true => Ok(()),
-            false => Err(Rejected::LastCopy {
+        if topics.is_empty() {
+            Ok(())
+        } else {
+            Err(Rejected::LastCopy {
                 broker,
                 topics: self.names(&topics),
                 remedy,
-            }),
+            })
         }
     }
 

@@ -56,10 +56,11 @@ impl Placement {
     fn of(partition: &Partition) -> Placement {
         let replicas = partition.final_replicas().to_vec();
         Placement {
-            leader: match partition.moving_to.is_empty() {
-                true => partition.leader,
+            leader: if partition.moving_to.is_empty() {
+                partition.leader
+            } else {
                 // The first target replica leads once all are in sync.
-                false => replicas.first().copied(),
+                replicas.first().copied()
             },
             replicas,
         }

@@ -37,9 +37,10 @@ impl Layout {
                 None => _ = topics.insert(TopicId(entry.key.topic)),
             }
         }
-        match topics.is_empty() {
-            true => Ok(()),
-            false => Err(TooFewBrokers { topics }),
+        if topics.is_empty() {
+            Ok(())
+        } else {
+            Err(TooFewBrokers { topics })
         }
     }
 

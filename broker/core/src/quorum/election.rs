@@ -99,9 +99,10 @@ impl Quorum {
             .voters()
             .has_majority(|broker| votes.contains(&broker))
         {
-            match is_pre_vote {
-                true => self.campaign(context, Campaign::Election),
-                false => self.become_leader(context),
+            if is_pre_vote {
+                self.campaign(context, Campaign::Election)
+            } else {
+                self.become_leader(context)
             }
         }
     }
@@ -126,9 +127,10 @@ impl Quorum {
         let current = self.hard_state.term();
         let is_granted = self.rejoin.is_none()
             && last >= self.log.last()
-            && match is_pre_vote {
-                true => term > current,
-                false => term == current && self.hard_state.try_vote(from),
+            && if is_pre_vote {
+                term > current
+            } else {
+                term == current && self.hard_state.try_vote(from)
             };
         if is_granted && !is_pre_vote {
             self.reset_election_timer(context);

@@ -56,18 +56,17 @@ impl Quorum {
             return BTreeMap::new();
         };
         let progress = |id: BrokerId| {
-            let (responded_ms, match_index) = match id == self.id {
-                true => (Some(context.now_ms), Some(self.committed)),
-                false => {
-                    let match_index = leader_state
-                        .followers
-                        .get(&id)
-                        .map(|follower| follower.match_index);
-                    (
-                        self.responded_ms(id),
-                        match_index.filter(|match_index| *match_index > 0),
-                    )
-                }
+            let (responded_ms, match_index) = if id == self.id {
+                (Some(context.now_ms), Some(self.committed))
+            } else {
+                let match_index = leader_state
+                    .followers
+                    .get(&id)
+                    .map(|follower| follower.match_index);
+                (
+                    self.responded_ms(id),
+                    match_index.filter(|match_index| *match_index > 0),
+                )
             };
             let lag = match_index.map(|match_index| self.committed.saturating_sub(match_index));
             (id, Progress { responded_ms, lag })

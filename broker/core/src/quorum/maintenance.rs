@@ -20,13 +20,13 @@ impl Quorum {
         let confirmed_by = |broker: BrokerId| self.contacts.get(&broker)?.confirmed_ms();
         match &self.role {
             Role::Leader(_) => {
-                let confirmed =
-                    self.log
-                        .voters()
-                        .majority_value(|broker| match broker == self.id {
-                            true => context.now_ms,
-                            false => confirmed_by(broker).unwrap_or(0),
-                        });
+                let confirmed = self.log.voters().majority_value(|broker| {
+                    if broker == self.id {
+                        context.now_ms
+                    } else {
+                        confirmed_by(broker).unwrap_or(0)
+                    }
+                });
                 Some(confirmed).filter(|ms| *ms > 0)
             }
             Role::Follower | Role::Candidate(_) => confirmed_by(self.leader?),
@@ -163,11 +163,12 @@ impl Quorum {
         };
         // Brokers only talk to the leader, so a new leader gives them a full session. The previous
         // leader has already been silent for an election timeout.
-        let since_ms = match self.former_leader == Some(broker.id) {
-            true => leader_state
+        let since_ms = if self.former_leader == Some(broker.id) {
+            leader_state
                 .since_ms
-                .saturating_sub(QUORUM_ELECTION_TIMEOUT_MS_MIN),
-            false => leader_state.since_ms,
+                .saturating_sub(QUORUM_ELECTION_TIMEOUT_MS_MIN)
+        } else {
+            leader_state.since_ms
         };
         let responded_ms = self.responded_ms(broker.id).unwrap_or(0).max(since_ms);
         context.now_ms.saturating_sub(responded_ms) >= QUORUM_SESSION_MS

@@ -22,9 +22,10 @@ impl CommitTracker {
         let persisted = log.commit_mark();
         let mark = CommitMark {
             end: persisted.end.max(log.local_start()),
-            epoch: match persisted == CommitMark::default() {
-                true => log.last_epoch().unwrap_or_default(),
-                false => persisted.epoch,
+            epoch: if persisted == CommitMark::default() {
+                log.last_epoch().unwrap_or_default()
+            } else {
+                persisted.epoch
             },
         };
         CommitTracker {

@@ -53,9 +53,10 @@ impl Follower {
             from: local.log.end(),
             last_epoch: local.log.last_epoch(),
             // The files are about to be deleted, so no leader may count on them.
-            stored_end: match self.is_leaving {
-                true => Offset::ZERO,
-                false => local.stored_end(),
+            stored_end: if self.is_leaving {
+                Offset::ZERO
+            } else {
+                local.stored_end()
             },
             log_start: Some(local.stored_start),
             rejected_truncation: match self.log_match {

@@ -203,9 +203,10 @@ impl LocalLog {
         if self.log.end() > local_start {
             self.log.truncate(local_start)?;
         }
-        match local_start == self.log.end() {
-            true => self.log.drop_all(log_start, producers)?,
-            false => self.log.reset_to(log_start, local_start, producers)?,
+        if local_start == self.log.end() {
+            self.log.drop_all(log_start, producers)?;
+        } else {
+            self.log.reset_to(log_start, local_start, producers)?;
         }
         // A leader only discards committed records.
         self.commit(local_start);

@@ -70,9 +70,10 @@ pub(crate) fn write(
         entries: index.entries.len() as u32,
     };
     let mut offsets = header.encode(OFFSET_MAGIC);
-    let mut times = header.encode(match index.has_legacy_times {
-        true => LEGACY_TIME_MAGIC,
-        false => TIME_MAGIC,
+    let mut times = header.encode(if index.has_legacy_times {
+        LEGACY_TIME_MAGIC
+    } else {
+        TIME_MAGIC
     });
     for entry in &index.entries {
         let relative_offset = entry.relative_offset;

@@ -100,9 +100,10 @@ fn exists(disk: &dyn Disk, name: &str) -> Result<bool, LogError> {
 /// Durably creates or removes the marker file which records that all marks are lost.
 fn set_lost_marker(disk: &dyn Disk, is_lost: bool) -> Result<(), LogError> {
     let (path, root) = (Path::new(LOST_FILE), Path::new(""));
-    let result = match is_lost {
-        true => disk.open(path, true).map(drop),
-        false => disk.remove_file(path),
+    let result = if is_lost {
+        disk.open(path, true).map(drop)
+    } else {
+        disk.remove_file(path)
     };
     result.map_err(LogError::io("write", path))?;
     disk.sync_dir(root).map_err(LogError::io("sync", root))

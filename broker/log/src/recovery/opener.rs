@@ -67,9 +67,10 @@ impl LogOpener {
         let Some(epochs) = self.read_epochs()? else {
             return Ok(None);
         };
-        let producers = match state.has_producers {
-            true => self.read_producers(state.end)?,
-            false => Some(Producers::default()),
+        let producers = if state.has_producers {
+            self.read_producers(state.end)?
+        } else {
+            Some(Producers::default())
         };
         let Some(producers) = producers else {
             return Ok(None);

@@ -352,9 +352,10 @@ impl<'a> Recovery<'a> {
                     };
                     self.record_damage(offset..end);
                     scanner.offset = end;
-                    let outcome = match Some(end) == next_base {
-                        true => ScanOutcome::Next,
-                        false => ScanOutcome::Hole,
+                    let outcome = if Some(end) == next_base {
+                        ScanOutcome::Next
+                    } else {
+                        ScanOutcome::Hole
                     };
                     break (outcome, len);
                 }

@@ -139,10 +139,11 @@ impl Scenario {
     /// Runs `check` for a flip and a truncation at every byte of the file's tail, or at a sample.
     fn damage_each(&self, file: &Path, len: u64, sample: u64, check: impl Fn(&SimDisk, Damage)) {
         let first = len.saturating_sub(TAIL_BYTES);
-        let stride = match is_exhaustive() {
-            true => 1,
+        let stride = if is_exhaustive() {
+            1
+        } else {
             // Odd, so that every bit position is covered.
-            false => ((len - first) / sample) | 1,
+            ((len - first) / sample) | 1
         };
         for byte in (first..len).step_by(stride as usize) {
             let flip = Damage::Flip(byte, (byte / stride % 8) as u8);

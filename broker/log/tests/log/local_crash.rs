@@ -84,9 +84,10 @@ fn a_crash_at_any_step_of_a_drop_keeps_everything_from_the_local_start() {
             let context = format!("image {at}, {survival:?}");
             let crashed = image.crash(survival);
             let (log, _) = Fixture::on(crashed.snapshot()).reopen(config(), false);
-            match at >= durable_at {
-                true => assert_eq!(log.local_start(), to, "{context}"),
-                false => assert!([Offset::ZERO, to].contains(&log.local_start()), "{context}"),
+            if at >= durable_at {
+                assert_eq!(log.local_start(), to, "{context}");
+            } else {
+                assert!([Offset::ZERO, to].contains(&log.local_start()), "{context}");
             }
             check(crashed, &context);
         }

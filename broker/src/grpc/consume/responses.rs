@@ -256,16 +256,16 @@ impl Responses {
                     let key = cursor.partition.key();
                     // Members look up the leader again after NOT_LEADER, but report other errors to
                     // the application.
-                    let error = match self.broker.is_failover(&error)
-                        && error.reason() != Reason::NotLeader
-                    {
-                        true => BrokerError::Rejected {
-                            topic: cursor.partition.topic().to_string(),
-                            partition: key.index,
-                            rejection: Rejection::NotLeader,
-                        },
-                        false => error,
-                    };
+                    let error =
+                        if self.broker.is_failover(&error) && error.reason() != Reason::NotLeader {
+                            BrokerError::Rejected {
+                                topic: cursor.partition.topic().to_string(),
+                                partition: key.index,
+                                rejection: Rejection::NotLeader,
+                            }
+                        } else {
+                            error
+                        };
                     return Some(self.fail(key, error));
                 }
                 Ok(_) => {

@@ -78,9 +78,10 @@ impl Reconciler {
             return None;
         };
         let topic = self.image.topic_by_id(TopicId(key.topic))?;
-        let reason = match self.removed.contains(&key) {
-            true => FindingReason::RemovedReplicaKept,
-            false => FindingReason::TruncationRefused,
+        let reason = if self.removed.contains(&key) {
+            FindingReason::RemovedReplicaKept
+        } else {
+            FindingReason::TruncationRefused
         };
         let message = format!(
             "broker {} holds the committed records {from} to {} in {}, and the leader does not",

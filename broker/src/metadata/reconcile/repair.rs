@@ -20,9 +20,12 @@ impl Reconciler {
             return false;
         }
         let handles = self.registry.handles().into_iter();
-        let open = handles.filter_map(|handle| match handle.published()?.view.is_damaged() {
-            true => Some((handle.key, Condition::Damaged)),
-            false => Some((handle.key, Condition::Healthy)),
+        let open = handles.filter_map(|handle| {
+            if handle.published()?.view.is_damaged() {
+                Some((handle.key, Condition::Damaged))
+            } else {
+                Some((handle.key, Condition::Healthy))
+            }
         });
         let unopened = self.unopened.iter().map(|key| (*key, Condition::Unopened));
         let (mut conditions, mut discarded) = (Vec::new(), Vec::new());
@@ -53,9 +56,10 @@ impl Reconciler {
         conditions.truncate(REPLICA_REPORTS_PER_COMMAND_MAX);
         let report = Command::ReportReplicas(ReportReplicas { broker, conditions });
         let level = report.feature_level();
-        let command = match level > self.image.feature_level() {
-            true => Command::RaiseFeatureLevel { level },
-            false => report,
+        let command = if level > self.image.feature_level() {
+            Command::RaiseFeatureLevel { level }
+        } else {
+            report
         };
         Some(send(&link.proposals.upgrade()?, command))
     }

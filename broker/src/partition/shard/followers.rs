@@ -31,9 +31,10 @@ impl Shard {
     pub(super) fn tick(&mut self) {
         let now = self.env.clock.now();
         // On a full disk, drop uploaded segments promptly.
-        let interval = match self.env.storage.is_full() {
-            true => self.env.retention_interval.min(SHARD_TICK_FULL),
-            false => self.env.retention_interval,
+        let interval = if self.env.storage.is_full() {
+            self.env.retention_interval.min(SHARD_TICK_FULL)
+        } else {
+            self.env.retention_interval
         };
         let is_due = |ticked_ms, interval: Duration| {
             now.monotonic_ms.saturating_sub(ticked_ms) >= interval.as_millis() as u64

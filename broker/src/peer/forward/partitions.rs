@@ -35,9 +35,10 @@ impl Forwarding {
             max_bytes: wire(entry.bytes_max),
             leader_epoch: entry.leader_epoch.map(|epoch| epoch.0 as i32),
         });
-        let encoding = match params.records {
-            true => v1::Encoding::Records,
-            false => v1::Encoding::Batches,
+        let encoding = if params.records {
+            v1::Encoding::Records
+        } else {
+            v1::Encoding::Batches
         };
         let request = v1::FetchRequest {
             partitions: partitions.collect(),

@@ -28,9 +28,10 @@ impl RawService for Arc<Leaders> {
     const NAME: &'static str = "headwater.internal.v1.ReplicationService";
 
     async fn handle(self, request: http::Request<Body>) -> http::Response<Body> {
-        let responses = match request.uri().path() == REPLICATE {
-            true => self.replicate(request.into_body()).await,
-            false => Err(Status::unimplemented("unknown method")),
+        let responses = if request.uri().path() == REPLICATE {
+            self.replicate(request.into_body()).await
+        } else {
+            Err(Status::unimplemented("unknown method"))
         };
         into_http_response(responses.map(Response::new))
     }

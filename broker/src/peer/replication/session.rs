@@ -209,12 +209,13 @@ impl Session {
     /// Collects the available updates, as many as fit in one message.
     async fn collect_responses(&mut self) -> Vec<v1::ReplicateAnswer> {
         let mut responses = Vec::new();
-        let (mut capacity, memory) = match self.ready.is_empty() {
-            true => return responses,
-            false => match self.leaders.memory.for_follower(REPLICATION_BYTES) {
+        let (mut capacity, memory) = if self.ready.is_empty() {
+            return responses;
+        } else {
+            match self.leaders.memory.for_follower(REPLICATION_BYTES) {
                 Some((capacity, memory)) => (capacity, Some(memory)),
                 None => (FETCH_STARVED_BYTES, None),
-            },
+            }
         };
         while 0 < capacity && responses.len() < REPLICATION_PARTITIONS_PER_RESPONSE {
             let Some(token) = self.ready.pop_front() else {
@@ -350,9 +351,10 @@ impl FollowedPartition {
 
     fn compare(&self, fetch: &Fetch, published: Option<&PublishedState>) -> Update {
         let Some(published) = published else {
-            return match self.handle.publisher.is_opening() {
-                true => Update::None,
-                false => Update::Closed,
+            return if self.handle.publisher.is_opening() {
+                Update::None
+            } else {
+                Update::Closed
             };
         };
         let view = &published.view;
@@ -371,9 +373,10 @@ impl FollowedPartition {
         if fetch.from < view.end() && !fetch.is_leaving {
             return Update::Records;
         }
-        match self.sent_bounds == Some((published.high_watermark, view.log_start())) {
-            true => Update::None,
-            false => Update::Bounds,
+        if self.sent_bounds == Some((published.high_watermark, view.log_start())) {
+            Update::None
+        } else {
+            Update::Bounds
         }
     }
 }

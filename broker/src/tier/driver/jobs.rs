@@ -114,12 +114,13 @@ impl Driver {
     /// Fails unless writes to the tier are allowed.
     fn check_ready(&self) -> Result<(), TierError> {
         let tier = &self.parts.tier;
-        match tier.is_ready() {
-            true => Ok(()),
-            false => Err(unavailable(
+        if tier.is_ready() {
+            Ok(())
+        } else {
+            Err(unavailable(
                 &tier.url,
                 "the object store has not passed the conditional write and ownership checks yet",
-            )),
+            ))
         }
     }
 

@@ -53,9 +53,10 @@ impl Harness {
             assert_eq!(found, (first, Some(time(n))), "at {n}");
             let next = (n / 3 + 1) * 3;
             let found = self.look_up(Position::TimestampMs(time(n) + 1)).await;
-            let expected = match next < end {
-                true => (next, Some(time(next))),
-                false => (end, None),
+            let expected = if next < end {
+                (next, Some(time(next)))
+            } else {
+                (end, None)
             };
             assert_eq!(found, expected, "after {n}");
         }

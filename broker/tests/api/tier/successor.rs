@@ -39,12 +39,11 @@ impl Bucket {
 fn copy_all(from: &Path, to: &Path) {
     for entry in std::fs::read_dir(from).unwrap().map(Result::unwrap) {
         let to = to.join(entry.file_name());
-        match entry.file_type().unwrap().is_dir() {
-            true => {
-                std::fs::create_dir(&to).unwrap();
-                copy_all(&entry.path(), &to);
-            }
-            false => drop(std::fs::copy(entry.path(), to).unwrap()),
+        if entry.file_type().unwrap().is_dir() {
+            std::fs::create_dir(&to).unwrap();
+            copy_all(&entry.path(), &to);
+        } else {
+            drop(std::fs::copy(entry.path(), to).unwrap())
         }
     }
 }

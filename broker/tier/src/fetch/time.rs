@@ -97,9 +97,10 @@ impl Tier {
 impl ObjectReader<'_> {
     async fn find_time(&self, lookup: &mut Lookup, may_be_unset: bool) -> Result<Match, TierError> {
         let index_entry = self.locate_time(lookup.timestamp_ms);
-        let (indexed, indexed_max_ms) = match self.entry.max_timestamp_ms >= lookup.timestamp_ms {
-            true => (self.offset_of(index_entry), index_entry.max_before_ms),
-            false => (self.entry.end, self.entry.max_timestamp_ms),
+        let (indexed, indexed_max_ms) = if self.entry.max_timestamp_ms >= lookup.timestamp_ms {
+            (self.offset_of(index_entry), index_entry.max_before_ms)
+        } else {
+            (self.entry.end, self.entry.max_timestamp_ms)
         };
         let mut at = self.offset_of(self.locate(lookup.from).0);
         if may_be_unset {

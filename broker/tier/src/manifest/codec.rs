@@ -88,16 +88,18 @@ pub fn decode_page(bytes: &[u8], page: &PageRef) -> Result<Vec<Entry>, String> {
 }
 
 fn origin(origin: Uuid, writer: Uuid) -> Vec<u8> {
-    match origin == writer {
-        true => Vec::new(),
-        false => origin.into(),
+    if origin == writer {
+        Vec::new()
+    } else {
+        origin.into()
     }
 }
 
 fn read_origin(bytes: &[u8], writer: Uuid) -> Result<Uuid, String> {
-    match bytes.is_empty() {
-        true => Ok(writer),
-        false => uuid(bytes),
+    if bytes.is_empty() {
+        Ok(writer)
+    } else {
+        uuid(bytes)
     }
 }
 

@@ -440,16 +440,17 @@ fn map_link_error(error: io::Error) -> io::Error {
         io::ErrorKind::PermissionDenied => error.raw_os_error() != Some(EACCES),
         kind => kind == io::ErrorKind::Unsupported,
     };
-    match lacks_hard_links {
-        true => io::Error::new(
+    if lacks_hard_links {
+        io::Error::new(
             io::ErrorKind::Unsupported,
             format!(
                 "the file system does not support hard links ({error}), which stop two brokers \
                  from writing the same object; use a directory on one that does, or an object \
                  store"
             ),
-        ),
-        false => error,
+        )
+    } else {
+        error
     }
 }
 

@@ -150,12 +150,11 @@ fn deletion_is_aborted_if_stalled_after_its_check() {
         let clock = Arc::new(AtomicU64::new(fixture.store.now_ms()));
         let now_ms = move || clock.fetch_add(delay_ms, Ordering::Relaxed);
         let checked = block_on(watch.check_deletion(&fixture.tier, &now_ms));
-        match is_aborted {
-            false => checked.unwrap(),
-            true => {
-                let error = checked.unwrap_err();
-                assert!(matches!(error, TierError::Delayed { .. }), "{error}");
-            }
+        if is_aborted {
+            let error = checked.unwrap_err();
+            assert!(matches!(error, TierError::Delayed { .. }), "{error}");
+        } else {
+            checked.unwrap()
         }
     }
 }

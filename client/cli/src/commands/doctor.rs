@@ -177,9 +177,10 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
 async fn resolve(session: &Session, endpoint: &str) -> Outcome<(Vec<SocketAddr>, String)> {
     let host = session.client_config(endpoint).address();
     let host = host.map_err(|error| Failure::from_client("find the broker", &error))?;
-    let fix = match host.contains(".svc") {
-        true => "is there a Cluster of that name? kubectl get clusters.headwater.dev -A",
-        false => "check the name and the port: --endpoint HOST:PORT, such as localhost:7650",
+    let fix = if host.contains(".svc") {
+        "is there a Cluster of that name? kubectl get clusters.headwater.dev -A"
+    } else {
+        "check the name and the port: --endpoint HOST:PORT, such as localhost:7650"
     };
     let resolved = tokio::net::lookup_host(&host).await.map_err(|error| {
         Failure::new("no address")
@@ -234,13 +235,16 @@ async fn health(client: &Client) -> Outcome<((), String)> {
     let failed = |error: Error| Failure::from_client("ask for findings", &error);
     let (admin, _) = client.admin().reporter().await.map_err(failed)?;
     let health = admin.health().await.map_err(failed)?;
-    let subject = |finding: &Finding| match finding.brokers.is_empty() {
-        true => finding.subject.clone(),
-        false => format!(
-            "{} on broker {}",
-            finding.subject,
-            format_brokers(&finding.brokers)
-        ),
+    let subject = |finding: &Finding| {
+        if finding.brokers.is_empty() {
+            finding.subject.clone()
+        } else {
+            format!(
+                "{} on broker {}",
+                finding.subject,
+                format_brokers(&finding.brokers)
+            )
+        }
     };
     match health
         .findings

@@ -241,9 +241,10 @@ pub(crate) fn format_leader(leader: i32) -> String {
 }
 
 fn format_change(before: String, after: String) -> String {
-    match before == after {
-        true => after,
-        false => format!("{before} → {after}"),
+    if before == after {
+        after
+    } else {
+        format!("{before} → {after}")
     }
 }
 

@@ -68,9 +68,10 @@ impl Brokers {
     pub(crate) async fn ready(&self, preferred: Option<&str>) -> Result<Vec<ReadyPod>, ApiError> {
         let pods = self.pods().await?;
         let ready = ready_pods(&pods, preferred);
-        match ready.is_empty() {
-            true => Err(self.none_ready(&pods).into()),
-            false => Ok(ready),
+        if ready.is_empty() {
+            Err(self.none_ready(&pods).into())
+        } else {
+            Ok(ready)
         }
     }
 
@@ -107,9 +108,10 @@ impl Brokers {
             .iter()
             .map(|pod| format!("{} is {}", pod.name_any(), state(pod)))
             .collect();
-        let why = match states.is_empty() {
-            true => "it has no pods".to_owned(),
-            false => states.join(", "),
+        let why = if states.is_empty() {
+            "it has no pods".to_owned()
+        } else {
+            states.join(", ")
         };
         let Brokers {
             namespace, cluster, ..

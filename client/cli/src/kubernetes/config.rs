@@ -117,9 +117,10 @@ fn yaml_artifact(file: &Path) -> Option<String> {
 fn select_context(kubeconfig: &Kubeconfig, requested: Option<&str>) -> Outcome<String> {
     let names = kubeconfig.contexts.iter().map(|known| known.name.as_str());
     let names: Vec<_> = names.collect();
-    let known = match names.is_empty() {
-        true => "the kubeconfig has no contexts".to_owned(),
-        false => format!("its contexts are {}", names.join(", ")),
+    let known = if names.is_empty() {
+        "the kubeconfig has no contexts".to_owned()
+    } else {
+        format!("its contexts are {}", names.join(", "))
     };
     let fix = "name one with --kube-context NAME, or another file with --kubeconfig FILE";
     let current = kubeconfig.current_context.as_deref();
@@ -145,9 +146,10 @@ fn no_kubeconfig(files: &[PathBuf]) -> Failure {
         .iter()
         .map(|file| file.display().to_string())
         .collect();
-    let why = match names.is_empty() {
-        true => "neither KUBECONFIG nor HOME is set".to_owned(),
-        false => format!("there is no {}", names.join(", nor ")),
+    let why = if names.is_empty() {
+        "neither KUBECONFIG nor HOME is set".to_owned()
+    } else {
+        format!("there is no {}", names.join(", nor "))
     };
     Failure::new("there is no kubeconfig")
         .exit(Exit::NotFound)

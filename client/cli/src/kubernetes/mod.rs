@@ -159,15 +159,18 @@ impl Kubernetes {
     pub(crate) async fn clusters(&self, namespace: Option<&str>) -> Outcome<Vec<Cluster>> {
         let params = ListParams::default();
         let listed = self.list("Clusters", namespace, &params).await;
-        listed.map_err(|api_error| match api_error.missing {
-            true => Failure::new("Headwater is not installed in this Kubernetes cluster")
-                .exit(Exit::NotFound)
-                .why(format!("{} has no CRD clusters.headwater.dev", self.server))
-                .fix(
-                    "install the chart: helm install headwater charts/headwater -n headwater \
+        listed.map_err(|api_error| {
+            if api_error.missing {
+                Failure::new("Headwater is not installed in this Kubernetes cluster")
+                    .exit(Exit::NotFound)
+                    .why(format!("{} has no CRD clusters.headwater.dev", self.server))
+                    .fix(
+                        "install the chart: helm install headwater charts/headwater -n headwater \
                      --create-namespace\nor choose another context with --kube-context NAME",
-                ),
-            false => api_error.failure,
+                    )
+            } else {
+                api_error.failure
+            }
         })
     }
 

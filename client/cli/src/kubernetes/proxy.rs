@@ -39,9 +39,10 @@ pub(super) fn configure(
     config.proxy_url = match proxy {
         None => None,
         Some(proxy) => {
-            let url = match proxy.contains("://") {
-                true => proxy,
-                false => format!("http://{proxy}"),
+            let url = if proxy.contains("://") {
+                proxy
+            } else {
+                format!("http://{proxy}")
             };
             let parsed = url.parse().map_err(|error| {
                 Failure::new(format!("{source} is not a proxy address"))

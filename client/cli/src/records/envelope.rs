@@ -120,13 +120,12 @@ fn timestamp<E: Error>(raw: &RawValue) -> Result<Option<i64>, E> {
     if raw.get() == "null" {
         return Ok(None);
     }
-    let time_ms = match raw.get().starts_with('"') {
-        true => {
-            let text = serde_json::from_str::<String>(raw.get()).map_err(E::custom)?;
-            let instant = parse_instant(&text).map_err(E::custom)?;
-            instant.map(|instant| instant.as_millisecond())
-        }
-        false => raw.get().parse().ok(),
+    let time_ms = if raw.get().starts_with('"') {
+        let text = serde_json::from_str::<String>(raw.get()).map_err(E::custom)?;
+        let instant = parse_instant(&text).map_err(E::custom)?;
+        instant.map(|instant| instant.as_millisecond())
+    } else {
+        raw.get().parse().ok()
     };
     let invalid = || {
         E::custom(format!(
@@ -164,9 +163,10 @@ impl<'de> Visitor<'de> for HeadersVisitor {
         let mut headers = Vec::new();
         while let Some((name, raw)) = map.next_entry::<String, &RawValue>()? {
             // kcat can list all values of a name as an array.
-            let several = match raw.get().starts_with('[') {
-                true => serde_json::from_str(raw.get()).map_err(A::Error::custom)?,
-                false => vec![raw],
+            let several = if raw.get().starts_with('[') {
+                serde_json::from_str(raw.get()).map_err(A::Error::custom)?
+            } else {
+                vec![raw]
             };
             for raw in several {
                 let (name, value) = (name.clone(), bytes(raw)?);

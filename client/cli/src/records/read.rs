@@ -67,9 +67,10 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
         if topics.contains(&topic.name) {
             continue;
         }
-        let partitions = match plan.partitions.is_empty() {
-            true => (0..u32::try_from(topic.partitions).unwrap_or(0)).collect(),
-            false => plan.partitions.iter().copied().collect::<BTreeSet<_>>(),
+        let partitions = if plan.partitions.is_empty() {
+            (0..u32::try_from(topic.partitions).unwrap_or(0)).collect()
+        } else {
+            plan.partitions.iter().copied().collect::<BTreeSet<_>>()
         };
         let resolver = OffsetResolver {
             client,
@@ -101,9 +102,10 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
     if let ControlFlow::Break(()) = read_newest(client, plan, newest, count, sink).await? {
         return Ok(());
     }
-    match plan.follow {
-        true => read_ranges(client, plan, rest, sink).await,
-        false => Ok(()),
+    if plan.follow {
+        read_ranges(client, plan, rest, sink).await
+    } else {
+        Ok(())
     }
 }
 

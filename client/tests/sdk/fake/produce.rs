@@ -115,13 +115,12 @@ impl ProducerService for Producer {
         let state = &mut *self.0.state();
         let name = request.into_inner().producer_name;
         let next = state.next_producer;
-        let (id, epoch) = match name.is_empty() {
-            true => (next, 0),
-            false => {
-                let named = state.named_producers.entry(name).or_insert((next, -1));
-                named.1 += 1;
-                *named
-            }
+        let (id, epoch) = if name.is_empty() {
+            (next, 0)
+        } else {
+            let named = state.named_producers.entry(name).or_insert((next, -1));
+            named.1 += 1;
+            *named
         };
         state.next_producer += 1;
         let producer = Some(v1::Producer { id, epoch });

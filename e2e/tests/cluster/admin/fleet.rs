@@ -100,9 +100,10 @@ impl Fleet {
                     let metadata = admin.metadata(&[]).await.map_err(failed)?;
                     // Includes internal topics.
                     let moving = admin.cluster().await.map_err(failed)?.partitions_moving;
-                    match moving == 0 && self.is_settled(&metadata) && is_done(&metadata) {
-                        true => Ok(metadata),
-                        false => Err(format!("broker {id} has {moving} moves in {metadata:?}")),
+                    if moving == 0 && self.is_settled(&metadata) && is_done(&metadata) {
+                        Ok(metadata)
+                    } else {
+                        Err(format!("broker {id} has {moving} moves in {metadata:?}"))
                     }
                 })
                 .await;
@@ -135,9 +136,10 @@ impl Fleet {
                 for (id, broker) in self.brokers.iter().filter(|(id, _)| !replicas.contains(id)) {
                     let path = format!("topics/{}/{partition}", topic.topic_id);
                     WAIT.until("a moved replica is deleted", async || {
-                        match broker.data_dir().join(&path).exists() {
-                            true => Err(format!("broker {id} keeps {}/{partition}", topic.name)),
-                            false => Ok(()),
+                        if broker.data_dir().join(&path).exists() {
+                            Err(format!("broker {id} keeps {}/{partition}", topic.name))
+                        } else {
+                            Ok(())
                         }
                     })
                     .await;

@@ -135,9 +135,10 @@ async fn wait_until_fenced(admin: &Admin, id: i32) {
     WAIT.until("the broker is fenced", async || {
         let brokers = admin.brokers().await.map_err(|error| error.to_string())?;
         let broker = brokers.iter().find(|broker| broker.broker_id == id);
-        match broker.is_some_and(|broker| broker.state() == BrokerState::Fenced) {
-            true => Ok(()),
-            false => Err(format!("not fenced: {broker:?}")),
+        if broker.is_some_and(|broker| broker.state() == BrokerState::Fenced) {
+            Ok(())
+        } else {
+            Err(format!("not fenced: {broker:?}"))
         }
     })
     .await;

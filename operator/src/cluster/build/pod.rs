@@ -40,9 +40,10 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
     let image = cluster.spec.image.clone().unwrap_or_default();
     let node_selector = super::unless_empty(requested.node_selector);
     let constraints = requested.topology_spread_constraints;
-    let affinity = match constraints.is_none() && !valid.omits_anti_affinity {
-        true => Some(spread::with_anti_affinity(requested.affinity, &valid.name)),
-        false => requested.affinity,
+    let affinity = if constraints.is_none() && !valid.omits_anti_affinity {
+        Some(spread::with_anti_affinity(requested.affinity, &valid.name))
+    } else {
+        requested.affinity
     };
     let constraints = constraints.unwrap_or_else(|| spread::constraints(&valid.name));
     PodTemplateSpec {

@@ -87,9 +87,10 @@ impl Simulation {
             let (view, end) = (slot.replica.view(), slot.replica.high_watermark());
             let epoch = slot.replica.leader_epoch()?;
             let from = read.from.max(view.log_start());
-            let bytes = match from < end {
-                true => view.read(from, end, 4_000).expect("it is there").bytes,
-                false => bytes::Bytes::new(),
+            let bytes = if from < end {
+                view.read(from, end, 4_000).expect("it is there").bytes
+            } else {
+                bytes::Bytes::new()
             };
             Some(Found {
                 epoch,

@@ -121,12 +121,11 @@ impl Simulation {
         if !member.alive {
             return;
         }
-        let pause_ms = match member.paused_until_ms > now_ms {
-            true => member.paused_until_ms - now_ms,
-            false => {
-                self.act(place);
-                self.rng.within(100, 600)
-            }
+        let pause_ms = if member.paused_until_ms > now_ms {
+            member.paused_until_ms - now_ms
+        } else {
+            self.act(place);
+            self.rng.within(100, 600)
         };
         self.after(pause_ms, Event::Classic(ClassicEvent::Wake(place)));
     }
@@ -320,9 +319,10 @@ impl Simulation {
                 member.step = Step::Sync(joined);
             }
             Ok(Response::Classic(Said::Synced(synced))) => {
-                member.step = match synced.assignment.is_empty() {
-                    true => Step::Read,
-                    false => Step::Fetch(read_assignment(&synced.assignment).1),
+                member.step = if synced.assignment.is_empty() {
+                    Step::Read
+                } else {
+                    Step::Fetch(read_assignment(&synced.assignment).1)
                 };
             }
             Ok(Response::Offsets(offsets)) => {

@@ -36,9 +36,10 @@ pub(super) fn module(apis: &[Api]) -> String {
     });
     let flexible = each(&|api| {
         let flexible = api.request.flexible_versions;
-        match flexible.is_empty() {
-            true => format!("ApiKey::{} => false,", api.name),
-            false => format!("ApiKey::{} => version >= {},", api.name, flexible.first),
+        if flexible.is_empty() {
+            format!("ApiKey::{} => false,", api.name)
+        } else {
+            format!("ApiKey::{} => version >= {},", api.name, flexible.first)
         }
     });
     let _ = write!(

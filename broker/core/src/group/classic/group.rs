@@ -310,9 +310,10 @@ impl ClassicGroup {
             protocol: self.protocol.clone(),
             leader: self.leader().clone(),
             skip_assignment: false,
-            members: match self.leads(id) {
-                true => self.joined_members(),
-                false => Vec::new(),
+            members: if self.leads(id) {
+                self.joined_members()
+            } else {
+                Vec::new()
             },
         }
     }

@@ -278,10 +278,13 @@ impl ClassicGroup {
         match (&join.member, same_instance) {
             (None, None) => Ok(JoinKind::New),
             (None, Some((_, current))) => Ok(JoinKind::Replaces(current.clone())),
-            (Some(id), Some((instance, current))) => match id == current {
-                true => Ok(JoinKind::Known(id.clone())),
-                false => Err(fenced_instance(instance, current)),
-            },
+            (Some(id), Some((instance, current))) => {
+                if id == current {
+                    Ok(JoinKind::Known(id.clone()))
+                } else {
+                    Err(fenced_instance(instance, current))
+                }
+            }
             (Some(id), None) if self.pending_members.contains_key(id) => Ok(JoinKind::New),
             (Some(id), None) if join.instance.is_none() && self.members.contains_key(id) => {
                 Ok(JoinKind::Known(id.clone()))
@@ -328,9 +331,10 @@ fn check_protocol_list(join: &Join) -> Result<(), Rejection> {
     let protocols = join.protocols.iter();
     let bytes = protocols.map(|protocol| protocol.name.len() + protocol.metadata.len());
     let bytes = join.protocol_type.len() + bytes.sum::<usize>();
-    match bytes > CLASSIC_MEMBER_BYTES_MAX {
-        true => Err(Rejection::MemberTooLarge { bytes }),
-        false => Ok(()),
+    if bytes > CLASSIC_MEMBER_BYTES_MAX {
+        Err(Rejection::MemberTooLarge { bytes })
+    } else {
+        Ok(())
     }
 }
 

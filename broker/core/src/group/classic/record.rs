@@ -61,12 +61,13 @@ pub(in crate::group) fn read_generation(message: pb::Generation) -> Result<Gener
         leader: MemberId::new(&message.leader).map_err(invalid_key)?,
         members: members.collect::<Result<_, _>>()?,
     };
-    match generation.members.contains_key(&generation.leader) {
-        true => Ok(generation),
-        false => Err(WireError::Malformed(format!(
+    if generation.members.contains_key(&generation.leader) {
+        Ok(generation)
+    } else {
+        Err(WireError::Malformed(format!(
             "the generation's leader {:?} is not one of its members",
             generation.leader
-        ))),
+        )))
     }
 }
 

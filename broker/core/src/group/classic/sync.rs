@@ -125,8 +125,9 @@ fn check_assignments(assignments: &[(MemberId, MemberAssignment)]) -> Result<(),
         .iter()
         .map(|(_, assigned)| assigned.size())
         .sum();
-    match bytes > CLASSIC_ASSIGNMENTS_BYTES_MAX {
-        true => Err(Rejection::AssignmentsTooLarge { bytes }),
-        false => Ok(()),
+    if bytes > CLASSIC_ASSIGNMENTS_BYTES_MAX {
+        Err(Rejection::AssignmentsTooLarge { bytes })
+    } else {
+        Ok(())
     }
 }

@@ -373,16 +373,14 @@ fn nothing_is_retried_after_a_failed_sync() {
         let disk = SimDisk::new(1);
         let mut identity = running(&disk);
         let fault = Fault::once(op);
-        disk.inject(match full {
-            true => fault.full(),
-            false => fault,
-        });
+        disk.inject(if full { fault.full() } else { fault });
         let error = identity.begin_incarnation(id(2), 0).unwrap_err();
         assert_eq!(error.is_fatal(), is_fatal, "{op:?} {full:?}: {error}");
         let again = identity.begin_incarnation(id(3), 0);
-        match is_fatal {
-            true => assert!(matches!(again, Err(MetadataError::Failed)), "{op:?}"),
-            false => again.unwrap(),
+        if is_fatal {
+            assert!(matches!(again, Err(MetadataError::Failed)), "{op:?}");
+        } else {
+            again.unwrap();
         }
         let clean = identity.mark_clean(0);
         assert_eq!(clean.is_err(), is_fatal, "{op:?}: nor does it stop cleanly");

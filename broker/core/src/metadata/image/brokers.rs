@@ -87,9 +87,10 @@ impl Image {
         }
         self.next_broker = self.next_broker.max(BrokerId(id.0 + 1));
         let led = if self.feature_level >= REPLICAS_LEVEL && self.brokers.len() > 1 {
-            let lost_writes = match rolled_back {
-                true => LostWrites::Any,
-                false => register.lost_writes,
+            let lost_writes = if rolled_back {
+                LostWrites::Any
+            } else {
+                register.lost_writes
             };
             self.record_lost_writes(id, lost_writes);
             self.set_fenced(id, true);

@@ -73,9 +73,10 @@ impl Image {
     fn partition_at_risk(&self, is_stopping: impl Fn(&BrokerId) -> bool) -> Option<String> {
         self.all_topics().find_map(|topic| {
             let needed = |partition: &Partition| {
-                let replicas = match self.feature_level >= KAFKA_LEVEL {
-                    true => partition.final_replicas().len(),
-                    false => topic.replicas(),
+                let replicas = if self.feature_level >= KAFKA_LEVEL {
+                    partition.final_replicas().len()
+                } else {
+                    topic.replicas()
                 };
                 (topic.min_in_sync() as usize).min(replicas.saturating_sub(1))
             };

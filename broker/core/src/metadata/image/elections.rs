@@ -147,9 +147,10 @@ impl ElectionSettings {
     pub(super) fn of(topic: &Topic, default_durability: Durability) -> ElectionSettings {
         ElectionSettings {
             min_in_sync: topic.min_in_sync(),
-            durability: match topic.config.kafka.requires_fsync() {
-                true => Durability::Fsync,
-                false => topic.config.durability.unwrap_or(default_durability),
+            durability: if topic.config.kafka.requires_fsync() {
+                Durability::Fsync
+            } else {
+                topic.config.durability.unwrap_or(default_durability)
             },
         }
     }

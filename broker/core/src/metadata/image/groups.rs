@@ -37,10 +37,11 @@ impl Image {
         self.groups_topic = Some(Arc::new(Topic {
             id: create.id,
             name: TopicName::groups_topic(),
-            config: config(match self.feature_level >= REPLICAS_LEVEL {
-                true => None,
+            config: config(if self.feature_level >= REPLICAS_LEVEL {
+                None
+            } else {
                 // Tolerate one missing replica, if there is more than one.
-                false => Some(replication_factor.saturating_sub(1).max(1)),
+                Some(replication_factor.saturating_sub(1).max(1))
             }),
             replication_factor,
             default_min_in_sync_is_two: self.default_min_in_sync_is_two(replication_factor),

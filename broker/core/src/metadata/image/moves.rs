@@ -28,9 +28,10 @@ impl Image {
             let Some(partition) = self.partition_mut(item.partition) else {
                 continue;
             };
-            match item.replicas.is_empty() {
-                true => partition.cancel_move(),
-                false => partition.set_target(item.replicas.clone(), level),
+            if item.replicas.is_empty() {
+                partition.cancel_move();
+            } else {
+                partition.set_target(item.replicas.clone(), level);
             }
             if partition.moving_to == partition.replicas && partition.has_preferred_leader(&live) {
                 partition.set_target(Vec::new(), level);
@@ -38,9 +39,10 @@ impl Image {
         }
         self.update_groups_replication_factor();
         self.advance_moves();
-        Ok(match *self == before {
-            true => Applied::NoChange,
-            false => Applied::ReplicasReassigned,
+        Ok(if *self == before {
+            Applied::NoChange
+        } else {
+            Applied::ReplicasReassigned
         })
     }
 

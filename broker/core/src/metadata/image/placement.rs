@@ -51,9 +51,10 @@ impl Image {
         let live = self.live_brokers();
         let all = || self.remaining_brokers().map(|broker| broker.id);
         let hosts: Vec<BrokerId> = all().filter(|id| live.is_fully_available(*id)).collect();
-        match hosts.len() < replication_factor as usize {
-            true => all().collect(),
-            false => hosts,
+        if hosts.len() < replication_factor as usize {
+            all().collect()
+        } else {
+            hosts
         }
     }
 
@@ -78,9 +79,10 @@ impl Image {
             self.feature_level >= SAFETY_LEVEL && (replication_factor as usize) < count;
         let place = |index: u32| {
             let start = topics + index as usize;
-            let shift = match rotates_followers {
-                true => topics / count + index as usize / count,
-                false => 0,
+            let shift = if rotates_followers {
+                topics / count + index as usize / count
+            } else {
+                0
             };
             let distances = (0..count - 1).map(|step| 1 + (shift + step) % (count - 1));
             let order = std::iter::once(0).chain(distances);
@@ -202,9 +204,10 @@ impl Image {
         topic.replication_factor = replication_factor;
         topic.default_min_in_sync_is_two &= replication_factor > 2;
         for (partition, replicas) in topic.partitions.iter_mut().zip(plan) {
-            let target = match partition.replicas == replicas {
-                true => Vec::new(),
-                false => replicas,
+            let target = if partition.replicas == replicas {
+                Vec::new()
+            } else {
+                replicas
             };
             partition.set_target(target, level);
         }

@@ -21,9 +21,10 @@ impl Image {
         let topic = self.names.get(&id).and_then(|name| self.topic(name));
         let partition = self.partition(item.partition);
         let (topic, partition) = topic.zip(partition).ok_or(Rejected::TopicNotFound { id })?;
-        let target = match item.replicas.is_empty() {
-            true => partition.replicas_after_cancellation(),
-            false => item.replicas.clone(),
+        let target = if item.replicas.is_empty() {
+            partition.replicas_after_cancellation()
+        } else {
+            item.replicas.clone()
         };
         let current = partition.final_replicas();
         self.check_assignment(&target, current)?;
@@ -74,21 +75,23 @@ impl Image {
             }
             let is_reordering = target.len() == partition.replicas.len()
                 && target.iter().all(|id| partition.replicas.contains(id));
-            partition.change(|partition| match is_reordering {
-                true => {
+            partition.change(|partition| {
+                if is_reordering {
                     partition.replicas = target;
                     partition.set_target(Vec::new(), level);
+                } else {
+                    partition.set_target(target, level)
                 }
-                false => partition.set_target(target, level),
             });
         }
         for id in resized {
             self.update_replication_factor(id);
         }
         self.advance_moves();
-        Ok(match *self == before {
-            true => Applied::NoChange,
-            false => Applied::ReplicasReassigned,
+        Ok(if *self == before {
+            Applied::NoChange
+        } else {
+            Applied::ReplicasReassigned
         })
     }
 
@@ -110,9 +113,10 @@ impl Partition {
     /// Returns the move in progress, if it adds or removes a replica.
     pub fn reassignment(&self) -> Option<Reassignment> {
         // If the original replicas were not recorded, treat the out-of-sync ones as new.
-        let origin = match self.moving_from.is_empty() {
-            true => &self.isr,
-            false => &self.moving_from,
+        let origin = if self.moving_from.is_empty() {
+            &self.isr
+        } else {
+            &self.moving_from
         };
         let difference = |all: &[BrokerId], others: &[BrokerId]| {
             let mut ids = all.to_vec();

@@ -84,13 +84,14 @@ impl Image {
             None => self.replication_factor(create.replication_factor)?,
         };
         create.config.validate(replication_factor)?;
-        let partitions = match create.assignments.is_empty() {
-            true => self.place(0, create.partitions, replication_factor)?,
-            false => self.assign(
+        let partitions = if create.assignments.is_empty() {
+            self.place(0, create.partitions, replication_factor)?
+        } else {
+            self.assign(
                 &create.assignments,
                 create.partitions,
                 [replication_factor; 2],
-            )?,
+            )?
         };
         self.adjust_replica_counts(replica_brokers(&partitions), usize::saturating_add);
         let topic = Topic {
@@ -193,11 +194,13 @@ impl Image {
         let config_changed = topic.config != *config;
         // A restored topic has fewer replicas than its replication factor.
         let factors = [topic.replication_factor, topic.replicas() as u32];
-        let factor_changed =
-            requested_factor.is_some_and(|requested| match self.feature_level >= KAFKA_LEVEL {
-                true => !topic.has_replication_factor(requested),
-                false => factors != [requested; 2],
-            });
+        let factor_changed = requested_factor.is_some_and(|requested| {
+            if self.feature_level >= KAFKA_LEVEL {
+                !topic.has_replication_factor(requested)
+            } else {
+                factors != [requested; 2]
+            }
+        });
         if !config_changed && !factor_changed && requested == current {
             return Ok(Applied::NoChange);
         }

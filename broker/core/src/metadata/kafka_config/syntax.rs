@@ -81,9 +81,10 @@ fn ratio(text: &str) -> Option<String> {
         return Some(format!("{number:?}"));
     }
     let scientific = format!("{number:E}");
-    Some(match scientific.contains('.') {
-        true => scientific,
-        false => scientific.replace('E', ".0E"),
+    Some(if scientific.contains('.') {
+        scientific
+    } else {
+        scientific.replace('E', ".0E")
     })
 }
 

@@ -38,9 +38,10 @@ impl pb::ElectLeaders {
     pub(super) fn read(&self) -> Result<ElectLeaders, WireError> {
         let read = |key: &pb::TopicPartition| partition(&key.topic, key.partition);
         Ok(ElectLeaders {
-            kind: match self.unclean {
-                true => ElectionKind::Unclean,
-                false => ElectionKind::Preferred,
+            kind: if self.unclean {
+                ElectionKind::Unclean
+            } else {
+                ElectionKind::Preferred
             },
             partitions: self.partitions.iter().map(read).collect::<Result<_, _>>()?,
         })

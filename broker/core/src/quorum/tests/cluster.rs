@@ -315,9 +315,10 @@ impl Cluster {
     }
 
     pub(super) fn isolate(&mut self, broker: u32, is_isolated: bool) {
-        match is_isolated {
-            true => self.isolated.insert(broker),
-            false => self.isolated.remove(&broker),
+        if is_isolated {
+            self.isolated.insert(broker);
+        } else {
+            self.isolated.remove(&broker);
         };
     }
 

@@ -45,9 +45,10 @@ impl Leader {
         context: &StepContext,
         outputs: &mut Vec<Output>,
     ) {
-        let wait_ms_max = match self.in_sync.count() < local.config.min_in_sync {
-            true => 0,
-            false => APPEND_WAIT_MS_MAX,
+        let wait_ms_max = if self.in_sync.count() < local.config.min_in_sync {
+            0
+        } else {
+            APPEND_WAIT_MS_MAX
         };
         self.waiting
             .expire(local.high_watermark, context.now, wait_ms_max, outputs);

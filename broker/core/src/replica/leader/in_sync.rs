@@ -151,9 +151,12 @@ impl IsrTracker {
             let is_caught_up = |follower: &Follower| {
                 planted::instead(Bug::JoinsBehind, follower.stored_end >= committed, true)
             };
-            let should_be_member = |follower: &Follower| match follower.is_member {
-                true => !follower.is_lagging(now_ms, REPLICA_LAG_MS_MAX),
-                false => follower.is_joining && is_caught_up(follower),
+            let should_be_member = |follower: &Follower| {
+                if follower.is_member {
+                    !follower.is_lagging(now_ms, REPLICA_LAG_MS_MAX)
+                } else {
+                    follower.is_joining && is_caught_up(follower)
+                }
             };
             let needs_change =
                 |follower: &Follower| should_be_member(follower) != follower.is_member;

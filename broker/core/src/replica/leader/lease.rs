@@ -37,9 +37,10 @@ impl Leader {
         if self.waiting.longest_wait_ms(context.now) > APPEND_WAIT_WITHOUT_LEASE_MS_MAX {
             self.stalled_end = local.log.end();
         }
-        match self.may_acknowledge(local, context, Acks::All) {
-            true => self.waiting.fail_acks_leader(outputs),
-            false => self.fail_pending(&Rejection::NotLeader, outputs),
+        if self.may_acknowledge(local, context, Acks::All) {
+            self.waiting.fail_acks_leader(outputs)
+        } else {
+            self.fail_pending(&Rejection::NotLeader, outputs)
         }
     }
 }

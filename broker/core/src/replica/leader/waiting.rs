@@ -147,9 +147,10 @@ impl WaitingAppends {
     ) {
         let is_due = |next: &mut PendingAppend| next.waited_ms(now) >= wait_ms_max;
         while let Some(waiting) = self.acks_all.pop_front_if(is_due) {
-            match waiting.required_end <= high_watermark {
-                true => self.complete(waiting, outputs),
-                false => self.complete(waiting.unconfirmed(), outputs),
+            if waiting.required_end <= high_watermark {
+                self.complete(waiting, outputs)
+            } else {
+                self.complete(waiting.unconfirmed(), outputs)
             }
         }
     }

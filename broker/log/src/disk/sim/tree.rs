@@ -202,9 +202,10 @@ impl Tree {
                 );
             }
         }
-        match self.is_dir(self.find(path)?) {
-            true => Ok(()),
-            false => Err(io::ErrorKind::AlreadyExists.into()),
+        if self.is_dir(self.find(path)?) {
+            Ok(())
+        } else {
+            Err(io::ErrorKind::AlreadyExists.into())
         }
     }
 

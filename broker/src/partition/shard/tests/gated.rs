@@ -25,9 +25,10 @@ pub(super) struct Gate {
 impl Disk for GatedDisk {
     fn open(&self, path: &Path, create: bool) -> io::Result<Arc<dyn DiskFile>> {
         let file = self.disk.open(path, create)?;
-        Ok(match path.starts_with("marks") {
-            true => Arc::new(GatedMarksFile(file, self.gate.clone())),
-            false => file,
+        Ok(if path.starts_with("marks") {
+            Arc::new(GatedMarksFile(file, self.gate.clone()))
+        } else {
+            file
         })
     }
     fn exists(&self, path: &Path) -> io::Result<bool> {

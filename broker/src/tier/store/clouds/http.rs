@@ -15,12 +15,13 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 pub(super) fn transport(encrypted: bool) -> anyhow::Result<HttpTransporter> {
     // Fails harmlessly if the process has already installed a provider.
     drop(rustls::crypto::ring::default_provider().install_default());
-    let client = match encrypted {
-        false => builder().tls_certs_only([]).build(),
-        true => builder().build().or_else(|error| {
+    let client = if encrypted {
+        builder().build().or_else(|error| {
             tracing::info!(%error, "no system root certificates found; using Mozilla's");
             builder().tls_certs_only(mozilla_roots()).build()
-        }),
+        })
+    } else {
+        builder().tls_certs_only([]).build()
     };
     let client = client.context("tier.url: cannot set up TLS")?;
     Ok(HttpTransporter::new(ReqwestTransport::new(client)))

@@ -33,9 +33,10 @@ pub(super) async fn classify(response: Response<HttpBody>) -> opendal::Result<Re
     let parts_of_detail: Vec<&str> = parts_of_detail
         .filter(|parts_of_detail| !parts_of_detail.is_empty())
         .collect();
-    let detail = match parts_of_detail.is_empty() {
-        true => status.to_string(),
-        false => parts_of_detail.join(": "),
+    let detail = if parts_of_detail.is_empty() {
+        status.to_string()
+    } else {
+        parts_of_detail.join(": ")
     };
     Err(error(kind, detail))
 }

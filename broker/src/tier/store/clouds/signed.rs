@@ -50,9 +50,10 @@ impl<C: SigningCredential> HttpTransport for SigningTransport<C> {
 }
 
 fn signing_error(error: &reqsign_core::Error) -> opendal::Error {
-    let kind = match error.is_retryable() {
-        true => StoreErrorKind::Unavailable,
-        false => StoreErrorKind::Denied,
+    let kind = if error.is_retryable() {
+        StoreErrorKind::Unavailable
+    } else {
+        StoreErrorKind::Denied
     };
     // Skip the intermediate errors: they contain the request's URL and parameters.
     let mut root: &dyn Error = error;
@@ -60,9 +61,10 @@ fn signing_error(error: &reqsign_core::Error) -> opendal::Error {
         root = source;
     }
     let (message, cause) = (error.to_string(), root.to_string());
-    let detail = match message == cause {
-        true => message,
-        false => format!("{message}: {cause}"),
+    let detail = if message == cause {
+        message
+    } else {
+        format!("{message}: {cause}")
     };
     response::error(kind, detail)
 }

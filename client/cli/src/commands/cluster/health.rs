@@ -22,11 +22,12 @@ pub(super) async fn run(args: OutputArgs, session: &Session) -> Outcome {
         health.status = health.status.max(Status::Degraded);
     }
     coverage.print(session, args.output, &health)?;
-    match health.healthy {
-        true => Ok(()),
-        false => Err(Failure::new("the cluster is not healthy")
+    if health.healthy {
+        Ok(())
+    } else {
+        Err(Failure::new("the cluster is not healthy")
             .why("at least one finding is critical")
-            .fix("see the remedies above")),
+            .fix("see the remedies above"))
     }
 }
 

@@ -209,16 +209,16 @@ impl Printable for GroupView {
                 assigned_count.to_string(),
             ]
         });
-        let members = match self.members.is_empty() {
-            true => String::new(),
-            false => {
-                let header = ["member", "client", "address", "partitions"];
-                format!("\n\n{}", columns(&header, &[3], members))
-            }
+        let members = if self.members.is_empty() {
+            String::new()
+        } else {
+            let header = ["member", "client", "address", "partitions"];
+            format!("\n\n{}", columns(&header, &[3], members))
         };
-        let partitions = match self.partitions.is_empty() {
-            true => String::new(),
-            false => format!("\n\n{}", partitions(&self.partitions)),
+        let partitions = if self.partitions.is_empty() {
+            String::new()
+        } else {
+            format!("\n\n{}", partitions(&self.partitions))
         };
         format!("{head}{members}{partitions}")
     }
@@ -255,9 +255,10 @@ impl From<GetGroupResponse> for LagView {
 impl Printable for LagView {
     fn table(&self) -> String {
         let total = format_count(self.lag.unsigned_abs());
-        match self.partitions.is_empty() {
-            true => "the group reads no partition and has no offset".to_owned(),
-            false => format!("{}\n\n{total} records wait", partitions(&self.partitions)),
+        if self.partitions.is_empty() {
+            "the group reads no partition and has no offset".to_owned()
+        } else {
+            format!("{}\n\n{total} records wait", partitions(&self.partitions))
         }
     }
 

@@ -130,9 +130,10 @@ async fn listen(address: &str, port: u16, to: u16) -> Outcome<TcpListener> {
 
 /// Formats an address, with `localhost` for 127.0.0.1.
 fn format_address(address: SocketAddr) -> String {
-    match address.ip() == Ipv4Addr::LOCALHOST {
-        true => format!("localhost:{}", address.port()),
-        false => address.to_string(),
+    if address.ip() == Ipv4Addr::LOCALHOST {
+        format!("localhost:{}", address.port())
+    } else {
+        address.to_string()
     }
 }
 

@@ -74,9 +74,10 @@ pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) 
     stuck.extend(find::<Cluster>(kubernetes, namespace.as_deref(), Kind::Cluster, args.all).await?);
     if stuck.is_empty() {
         let scope = namespace.map_or("any namespace".into(), |name| format!("namespace {name}"));
-        let what = match args.all {
-            true => "carries a finalizer of Headwater",
-            false => "is being deleted and waits for the operator",
+        let what = if args.all {
+            "carries a finalizer of Headwater"
+        } else {
+            "is being deleted and waits for the operator"
         };
         session
             .ui
@@ -224,9 +225,10 @@ async fn release(kubernetes: &Kubernetes, session: &Session, stuck: &[StuckResou
         return Ok(());
     };
     let failure = Failure::new(format!("{failed} of {total} could not be released"));
-    let exit = match failed < total {
-        true => Exit::Partial,
-        false => first.exit,
+    let exit = if failed < total {
+        Exit::Partial
+    } else {
+        first.exit
     };
     let why = first.why.map(|why| format!("{}: {why}", first.summary));
     let failure = failure.exit(exit).why(why.unwrap_or(first.summary));

@@ -98,9 +98,10 @@ fn check_problems(view: &ReportView) -> Outcome {
     if report.problems_total == 0 {
         return Ok(());
     }
-    let what = match report.dry_run {
-        true => "not everything can be restored",
-        false => "not everything is restored",
+    let what = if report.dry_run {
+        "not everything can be restored"
+    } else {
+        "not everything is restored"
     };
     let why = format!(
         "{} missing or damaged",

@@ -174,12 +174,13 @@ fn next_steps(report: &RestoreReport) -> String {
         pluralize(partitions.len() as u64, "partition"),
         format_bytes(bytes)
     );
-    match report.dry_run {
-        true => format!("nothing was written; {totals} would be restored"),
-        false => format!(
+    if report.dry_run {
+        format!("nothing was written; {totals} would be restored")
+    } else {
+        format!(
             "✓ {totals} restored. Records after each END were never uploaded. Start the broker:\n  {}",
             report.start_command
-        ),
+        )
     }
 }
 

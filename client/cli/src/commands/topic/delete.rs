@@ -63,9 +63,10 @@ pub(super) async fn delete_topics(args: TopicArgs, session: &Session) -> Outcome
         let held = partitions
             .iter()
             .map(|p| p.high_watermark - p.log_start_offset);
-        let records = match partitions.iter().any(|partition| partition.unreported) {
-            true => "an unknown number of records".to_owned(),
-            false => pluralize(held.sum::<i64>(), "record"),
+        let records = if partitions.iter().any(|partition| partition.unreported) {
+            "an unknown number of records".to_owned()
+        } else {
+            pluralize(held.sum::<i64>(), "record")
         };
         described.push(format!("{} with {records}", topic.name));
         topics.push(topic);
@@ -93,9 +94,10 @@ pub(super) async fn delete_records(args: RecordArgs, session: &Session) -> Outco
     let (admin, target) = session.admin("delete records").await?;
     let name = target.topic(&args.topic);
     let topic = super::get(&admin, &name).await?;
-    let partitions = match args.partitions.is_empty() {
-        true => (0..u32::try_from(topic.partitions).unwrap_or(0)).collect(),
-        false => args.partitions.clone(),
+    let partitions = if args.partitions.is_empty() {
+        (0..u32::try_from(topic.partitions).unwrap_or(0)).collect()
+    } else {
+        args.partitions.clone()
     };
     let below = match args.before.0 {
         Some(offset) => format!("records below offset {offset}"),

@@ -49,10 +49,11 @@ fn a_returning_static_leader_does_not_reassign() {
         });
         let returned = harness.expect_joined(ticket);
         assert_eq!(returned.skip_assignment, can_skip_assignment);
-        let (leads, members) = match can_skip_assignment {
-            true => (&returned.member, 2),
+        let (leads, members) = if can_skip_assignment {
+            (&returned.member, 2)
+        } else {
             // An older client would compute an assignment if it saw itself as the leader.
-            false => (&leader.member, 0),
+            (&leader.member, 0)
         };
         assert_eq!((&returned.leader, returned.members.len()), (leads, members));
         let sync = harness.sync(&returned, &[(&returned, "something else")]);

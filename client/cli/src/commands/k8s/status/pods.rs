@@ -182,9 +182,10 @@ fn claim_view(claim: &PersistentVolumeClaim, pod: Option<String>) -> ClaimView {
     let phase = status.and_then(|status| status.phase.clone());
     ClaimView {
         claim: claim.name_any(),
-        state: match is_deleting {
-            true => "terminating".to_owned(),
-            false => phase.unwrap_or_else(|| "unknown".to_owned()),
+        state: if is_deleting {
+            "terminating".to_owned()
+        } else {
+            phase.unwrap_or_else(|| "unknown".to_owned())
         },
         asked: requests
             .and_then(|sizes| sizes.get("storage"))

@@ -131,9 +131,10 @@ fn status_symbol(readiness: &Readiness, paint: Paint) -> String {
 }
 
 fn state_phrase(readiness: &Readiness) -> String {
-    match readiness.state == readiness.reason {
-        true => format!("is {}", readiness.state),
-        false => format!("is {} ({})", readiness.state, readiness.reason),
+    if readiness.state == readiness.reason {
+        format!("is {}", readiness.state)
+    } else {
+        format!("is {} ({})", readiness.state, readiness.reason)
     }
 }
 
@@ -267,9 +268,12 @@ fn one_line(text: &str) -> String {
 }
 
 fn indent(text: &str) -> String {
-    let line = |line: &str| match line.is_empty() {
-        true => String::new(),
-        false => format!("  {line}"),
+    let line = |line: &str| {
+        if line.is_empty() {
+            String::new()
+        } else {
+            format!("  {line}")
+        }
     };
     text.lines().map(line).collect::<Vec<_>>().join("\n")
 }
