@@ -84,8 +84,7 @@ impl Args {
         let path_from_env = layers
             .variables
             .iter()
-            .find(|(name, _)| name == "HEADWATER_CONFIG");
-        let path_from_env = path_from_env
+            .find(|(name, _)| name == "HEADWATER_CONFIG")
             .map(|(_, path)| path)
             .filter(|path| !path.is_empty());
         if let Some(path) = self

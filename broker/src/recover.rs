@@ -88,9 +88,9 @@ impl Recovery {
         );
         let survivor = Survivor::open(disk)?;
         let own_id = identity.broker();
-        let own_id = own_id.filter(|own_id| survivor.image.broker(*own_id).is_some());
-        let own_id =
-            own_id.context("this broker is retired or has no metadata yet; choose another")?;
+        let own_id = own_id
+            .filter(|own_id| survivor.image.broker(*own_id).is_some())
+            .context("this broker is retired or has no metadata yet; choose another")?;
         let dir = dir.to_owned();
         Ok(Recovery {
             dir,
@@ -101,8 +101,10 @@ impl Recovery {
 
     /// Whether the metadata references objects in a tier.
     pub fn has_tier(&self) -> bool {
-        let mut partitions = self.survivor.image.all_partitions();
-        partitions.any(|(_, partition)| partition.tier.is_some())
+        self.survivor
+            .image
+            .all_partitions()
+            .any(|(_, partition)| partition.tier.is_some())
     }
 
     /// Adopts uploads that this broker's metadata lacks. Garbage collection would otherwise delete them.
@@ -167,8 +169,8 @@ impl Recovery {
     pub fn apply(self) -> anyhow::Result<()> {
         let backup = self.plan().backup_dir;
         let image = self.survivor.image.clone().recovered(self.own_id)?;
-        let copied = back_up(&self.dir, &backup);
-        copied.with_context(|| format!("copying the metadata to {}", backup.display()))?;
+        back_up(&self.dir, &backup)
+            .with_context(|| format!("copying the metadata to {}", backup.display()))?;
         Ok(self.survivor.form_quorum(self.own_id, &image)?)
     }
 }

@@ -211,8 +211,7 @@ async fn open(
     }
     let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
     let store = store::open(from, credentials_dir, data_dir, &options, &metrics)?;
-    let listing = store.list("", None, 1).await;
-    listing.map_err(|error| {
+    store.list("", None, 1).await.map_err(|error| {
         let url = store::redacted(from);
         anyhow!("opening {url}: {}", store::with_remedy(&error))
     })?;
@@ -303,9 +302,9 @@ impl Restore {
         let partition_scans = partitions.into_iter().map(|(topic, key, committed)| {
             let counters = &counters;
             async move {
-                let partition_scan =
-                    partition::scan(&self.old, key, committed, depth, counters).await;
-                partition_scan.with_context(|| format!("scanning {topic}/{}", key.index))
+                partition::scan(&self.old, key, committed, depth, counters)
+                    .await
+                    .with_context(|| format!("scanning {topic}/{}", key.index))
             }
         });
         let mut partition_scans: Vec<PartitionScan> = stream::iter(partition_scans)
@@ -385,11 +384,11 @@ impl BucketScan {
 
     /// Returns the clusters that wrote the objects found.
     fn origins(&self) -> BTreeSet<Uuid> {
-        let origins = self
-            .partition_scans
+        self.partition_scans
             .iter()
-            .flat_map(|partition_scan| &partition_scan.origins);
-        origins.copied().collect()
+            .flat_map(|partition_scan| &partition_scan.origins)
+            .copied()
+            .collect()
     }
 
     /// Returns a producer id above every id of the old cluster.

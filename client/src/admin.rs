@@ -366,8 +366,11 @@ impl Admin {
 async fn fetch_metadata(transport: &Transport, topics: &[&str]) -> Result<(Metadata, bool), Error> {
     let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
     let request = transport.unary(v1::GetMetadataRequest { topics });
-    let response = transport.cluster_service().get_metadata(request).await;
-    let response = response.map_err(|status| transport.error(status))?;
+    let response = transport
+        .cluster_service()
+        .get_metadata(request)
+        .await
+        .map_err(|status| transport.error(status))?;
     let response = response.into_inner();
     let metadata = required(response.metadata, "GetMetadataResponse.metadata")?;
     Ok((metadata, response.quorum_lost))

@@ -205,11 +205,12 @@ impl Brokers {
     /// Connections to all brokers except the one behind [`any`](Brokers::bootstrap).
     pub(crate) fn others(&self) -> Vec<Transport> {
         let known = self.inner.known.borrow().brokers.clone();
-        let others = known
+        known
             .iter()
-            .filter(|broker| !self.inner.bootstrap.leads_to(&broker.address));
-        let others = others.filter_map(|broker| self.dial(&broker.address));
-        others.map(|(transport, _)| transport).collect()
+            .filter(|broker| !self.inner.bootstrap.leads_to(&broker.address))
+            .filter_map(|broker| self.dial(&broker.address))
+            .map(|(transport, _)| transport)
+            .collect()
     }
 
     /// Whether a transport from [`leader_transport`](Brokers::leader_transport) still leads to the leader. After a
@@ -276,8 +277,9 @@ pub(crate) fn leaders(brokers: &[v1::Broker], topic: &v1::TopicMetadata) -> Vec<
     let addresses: HashMap<i32, Arc<str>> = known
         .map(|broker| (broker.broker_id, broker.address.as_str().into()))
         .collect();
-    let partitions = topic.partitions.iter();
-    partitions
+    topic
+        .partitions
+        .iter()
         .map(|partition| addresses.get(&partition.leader).cloned())
         .collect()
 }

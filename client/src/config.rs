@@ -142,8 +142,10 @@ fn parse_address(endpoint: &str) -> Result<String, Error> {
     if address.parse::<Ipv6Addr>().is_ok() {
         return Ok(format!("[{address}]:{PORT_DEFAULT}"));
     }
-    let authority = address.parse::<Authority>().ok();
-    let authority = authority.filter(|it| !it.host().is_empty() && !it.as_str().contains('@'));
+    let authority = address
+        .parse::<Authority>()
+        .ok()
+        .filter(|it| !it.host().is_empty() && !it.as_str().contains('@'));
     let port = authority
         .as_ref()
         .map(|it| (it.as_str() == it.host(), it.port_u16()));

@@ -102,8 +102,9 @@ fn in_chain<T: StdError + 'static>(error: &(dyn StdError + 'static)) -> bool {
 /// The root cause, which is the most informative: "connection refused" rather than "transport
 /// error".
 pub(crate) fn root_cause(error: &(dyn StdError + 'static)) -> String {
-    let first = std::iter::successors(Some(error), |&error| error.source()).last();
-    first.map_or_else(String::new, ToString::to_string)
+    std::iter::successors(Some(error), |&error| error.source())
+        .last()
+        .map_or_else(String::new, ToString::to_string)
 }
 
 #[cfg(test)]

@@ -27,9 +27,11 @@ impl ApacheKafka {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let free_ports = || (0..nodes).map(|_| free_port()).collect::<Vec<u16>>();
         let (ports, controllers) = (free_ports(), free_ports());
-        let voters = (1..).zip(&controllers);
-        let voters = voters.map(|(id, port)| format!("{id}@127.0.0.1:{port}"));
-        let voters = voters.collect::<Vec<String>>().join(",");
+        let voters = (1..)
+            .zip(&controllers)
+            .map(|(id, port)| format!("{id}@127.0.0.1:{port}"))
+            .collect::<Vec<String>>()
+            .join(",");
         let mut processes = Vec::new();
         for (id, (port, controller)) in (1..).zip(ports.iter().zip(&controllers)) {
             let path = |name: &str| directory.path().join(format!("{id}.{name}"));

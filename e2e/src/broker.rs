@@ -144,14 +144,16 @@ impl Broker {
 
     /// Stops the process gracefully and waits for it to exit.
     pub fn stop(&mut self) -> ExitStatus {
-        let status = self.process.stop(TIMEOUT);
-        status.unwrap_or_else(|| panic!("the broker does not stop:\n{}", self.log()))
+        self.process
+            .stop(TIMEOUT)
+            .unwrap_or_else(|| panic!("the broker does not stop:\n{}", self.log()))
     }
 
     /// Waits until the process exits by itself.
     pub fn wait_for_exit(&mut self) -> ExitStatus {
-        let status = self.process.wait(TIMEOUT);
-        status.unwrap_or_else(|| panic!("the broker keeps running:\n{}", self.log()))
+        self.process
+            .wait(TIMEOUT)
+            .unwrap_or_else(|| panic!("the broker keeps running:\n{}", self.log()))
     }
 
     /// Resident memory, in bytes.
@@ -208,8 +210,10 @@ fn spawn(
         .create(true)
         .append(true)
         .open(scratch.join(LOG));
-    let program = options.program.clone();
-    let program = program.unwrap_or_else(|| Program::Broker.path());
+    let program = options
+        .program
+        .clone()
+        .unwrap_or_else(|| Program::Broker.path());
     let mut command = match &options.cpus {
         // `taskset` execs the broker, so the process id stays the same.
         Some(cpus) => {

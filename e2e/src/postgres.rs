@@ -43,8 +43,11 @@ impl Postgres {
             Postgres::USER,
             "--encoding=UTF8",
         ]);
-        let created = create.arg("--pgdata").arg(&data).output();
-        let created = created.expect("initdb runs");
+        let created = create
+            .arg("--pgdata")
+            .arg(&data)
+            .output()
+            .expect("initdb runs");
         assert!(created.status.success(), "{created:?}");
 
         let log = File::create(directory.path().join("server.log")).expect("the folder is new");
@@ -56,12 +59,13 @@ impl Postgres {
             .args(settings.iter().flat_map(|setting| ["-c", setting]))
             .stderr(log);
         let mut process = Process::start(&mut server).expect("postgres runs");
-        let ready = process.wait_until(TIMEOUT, || {
-            let mut pg_isready = run_as(user, &programs.join("pg_isready"));
-            let probe = pg_isready.args(["-q", "-h", "127.0.0.1", "-p", &port.to_string()]);
-            probe.status().expect("pg_isready runs").success()
-        });
-        ready.expect("PostgreSQL serves");
+        process
+            .wait_until(TIMEOUT, || {
+                let mut pg_isready = run_as(user, &programs.join("pg_isready"));
+                let probe = pg_isready.args(["-q", "-h", "127.0.0.1", "-p", &port.to_string()]);
+                probe.status().expect("pg_isready runs").success()
+            })
+            .expect("PostgreSQL serves");
         Postgres {
             port,
             programs,
@@ -104,12 +108,12 @@ impl Drop for Postgres {
 
 /// Returns the `bin` directory of the newest installed version, which is not in `PATH`.
 fn programs() -> PathBuf {
-    let versions = std::fs::read_dir("/usr/lib/postgresql")
-        .expect("PostgreSQL is missing: install it with `apt-get install postgresql`");
-    let newest = versions
+    std::fs::read_dir("/usr/lib/postgresql")
+        .expect("PostgreSQL is missing: install it with `apt-get install postgresql`")
         .map(|version| version.expect("a folder can be read").path())
-        .max();
-    newest.expect("a version is installed").join("bin")
+        .max()
+        .expect("a version is installed")
+        .join("bin")
 }
 
 fn id(flag: &str) -> u32 {

@@ -33,8 +33,9 @@ pub(crate) fn target_directory() -> PathBuf {
 
 /// Returns the output directory of `cargo xtask dist`: `HEADWATER_E2E_DIST`, or the default.
 pub fn dist_directory() -> PathBuf {
-    let given = std::env::var_os("HEADWATER_E2E_DIST").map(PathBuf::from);
-    given.unwrap_or_else(|| target_directory().join("dist"))
+    std::env::var_os("HEADWATER_E2E_DIST")
+        .map(PathBuf::from)
+        .unwrap_or_else(|| target_directory().join("dist"))
 }
 
 fn target_of(profile: &Path) -> PathBuf {

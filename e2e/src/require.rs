@@ -98,8 +98,10 @@ pub fn required_path(variable: &str, content: &str) -> PathBuf {
 pub fn kafka_clients() -> PathBuf {
     let variable = |name| std::env::var_os(name).map(PathBuf::from);
     let directory = variable("HEADWATER_KAFKA_CLIENTS").unwrap_or_else(|| {
-        let cache = variable("XDG_CACHE_HOME").or_else(|| Some(variable("HOME")?.join(".cache")));
-        cache.expect("HOME is set").join("headwater-kafka-clients")
+        variable("XDG_CACHE_HOME")
+            .or_else(|| Some(variable("HOME")?.join(".cache")))
+            .expect("HOME is set")
+            .join("headwater-kafka-clients")
     });
     assert!(
         directory.is_dir(),

@@ -49,9 +49,7 @@ pub struct Versitygw {
 impl Versitygw {
     /// Returns the executable from `HEADWATER_VERSITYGW` or `PATH`. Panics if there is none.
     pub fn program() -> PathBuf {
-        let given = std::env::var_os("HEADWATER_VERSITYGW").map(PathBuf::from);
-        let observed = given.filter(|program| program.is_file());
-        observed.or_else(|| find_in_path("versitygw")).unwrap_or_else(|| {
+        std::env::var_os("HEADWATER_VERSITYGW").map(PathBuf::from).filter(|program| program.is_file()).or_else(|| find_in_path("versitygw")).unwrap_or_else(|| {
             panic!("versitygw is neither in PATH nor in HEADWATER_VERSITYGW: install it with `{INSTALL}`")
         })
     }
@@ -120,10 +118,10 @@ impl Versitygw {
 
     /// The operation of each request so far, such as `s3_PutObject`.
     pub fn requests(&self) -> Vec<String> {
-        let log = std::fs::read_to_string(self.directory.path().join(ACCESS_LOG));
-        let log = log.expect("the server writes it");
-        let words = log.lines().flat_map(str::split_whitespace);
-        words
+        let log = std::fs::read_to_string(self.directory.path().join(ACCESS_LOG))
+            .expect("the server writes it");
+        log.lines()
+            .flat_map(str::split_whitespace)
             .filter(|word| word.starts_with("s3_"))
             .map(str::to_owned)
             .collect()

@@ -120,15 +120,20 @@ async fn groups_commit_on_a_full_disk_until_their_share_of_the_reserve_is_used()
     // Enough partitions that a few dozen commits of all of them use up that share.
     for (topic, partitions) in [("read", 100), ("filler", 1)] {
         let config = TopicConfig::default();
-        let created = admin.create_topic(topic, partitions, config, false).await;
-        created.unwrap();
+        admin
+            .create_topic(topic, partitions, config, false)
+            .await
+            .unwrap();
     }
     append(&client, "read", 0, value(0)).await.unwrap();
     let commit = async |to: Position| {
         let topics = [("read".to_owned(), Vec::new())];
         let to = ResetTo::Position(to);
-        let reset = admin.reset_offsets("readers", &topics, to, false).await;
-        reset.map(drop).map_err(|error| error.reason().to_owned())
+        admin
+            .reset_offsets("readers", &topics, to, false)
+            .await
+            .map(drop)
+            .map_err(|error| error.reason().to_owned())
     };
     let committed = async || {
         let offsets = admin.group_offsets("readers").await.unwrap();

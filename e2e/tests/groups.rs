@@ -149,12 +149,13 @@ async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
         .collect();
     let skipped = || {
         let read = read(directory.path());
-        let skipped = ends.iter().filter_map(|(partition, end)| {
-            let offsets = read.get(&partition.unsigned_abs());
-            let is_missing = |offset: &u64| !offsets.is_some_and(|read| read.contains(offset));
-            Some((*partition, (0..end.unsigned_abs()).find(is_missing)?))
-        });
-        skipped.collect::<Vec<_>>()
+        ends.iter()
+            .filter_map(|(partition, end)| {
+                let offsets = read.get(&partition.unsigned_abs());
+                let is_missing = |offset: &u64| !offsets.is_some_and(|read| read.contains(offset));
+                Some((*partition, (0..end.unsigned_abs()).find(is_missing)?))
+            })
+            .collect::<Vec<_>>()
     };
     let all_read = Wait::seconds(60)
         .every_ms(100)

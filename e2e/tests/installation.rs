@@ -26,8 +26,7 @@ fn run(command: &mut Command) -> String {
 /// Returns the only file with this suffix that `cargo xtask dist` produced.
 fn artifact(suffix: &str) -> PathBuf {
     let directory = dist_directory();
-    let files = std::fs::read_dir(&directory).expect("there are no packages: run `cargo xtask dist`, or set HEADWATER_E2E_DIST to their directory");
-    let mut files = files
+    let mut files = std::fs::read_dir(&directory).expect("there are no packages: run `cargo xtask dist`, or set HEADWATER_E2E_DIST to their directory")
         .map(|file| file.unwrap().path())
         .filter(|path| path.to_str().unwrap().ends_with(suffix));
     let found = files.next().expect("a file with this suffix");
@@ -175,8 +174,8 @@ fn cargo_installs_it_from_the_repository() {
         let output = headwater
             .args(arguments)
             .current_dir(directory.path())
-            .output();
-        let output = output.unwrap();
+            .output()
+            .unwrap();
         let text = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(1), "{arguments:?}: {text}");
         assert!(text.contains("cargo install --path client/cli"), "{text}");

@@ -27,8 +27,7 @@ async fn fill(client: &Client) {
         ..TopicConfig::default()
     };
     let admin = client.admin();
-    let created = admin.create_topic(TOPIC, 1, config, false);
-    created.await.unwrap();
+    admin.create_topic(TOPIC, 1, config, false).await.unwrap();
     let large = ProducerConfig::new().batch_bytes_max(7 * MIB);
     let compressed = large.clone().compression(Compression::Zstd);
     for (config, numbers) in [(large, 0..RECORDS / 2), (compressed, RECORDS / 2..RECORDS)] {

@@ -60,8 +60,9 @@ pub(crate) struct Lease {
 async fn with_timeout<T>(request: impl Future<Output = kube::Result<T>>) -> kube::Result<T> {
     let timed_out =
         || kube::Error::Service(format!("no response within {RENEW_DEADLINE:?}").into());
-    let result = tokio::time::timeout(RENEW_DEADLINE, request).await;
-    result.unwrap_or_else(|_| Err(timed_out()))
+    tokio::time::timeout(RENEW_DEADLINE, request)
+        .await
+        .unwrap_or_else(|_| Err(timed_out()))
 }
 
 /// The Lease as a candidate last observed it, and when. The time is local, because other clocks are

@@ -175,8 +175,10 @@ fn key_of(cluster: &Cluster) -> ClusterKey {
 /// Extracts the metadata that matters to a Cluster: each broker's state, and whether all replicas
 /// are in sync.
 fn health(metadata: &v1::Metadata) -> (Vec<[i32; 3]>, bool) {
-    let brokers = metadata.brokers.iter();
-    let brokers = brokers.map(|broker| [broker.broker_id, broker.state, broker.duty]);
+    let brokers = metadata
+        .brokers
+        .iter()
+        .map(|broker| [broker.broker_id, broker.state, broker.duty]);
     let mut partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
     let in_sync =
         partitions.all(|partition| partition.in_sync_replicas.len() == partition.replicas.len());

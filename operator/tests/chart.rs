@@ -21,8 +21,11 @@ fn demo(path: &str, kind: &str) -> Value {
 }
 
 fn named<'a>(list: &'a Value, name: &str) -> &'a Value {
-    let mut items = list.as_array().unwrap().iter();
-    items.find(|item| item["name"] == name).expect(name)
+    list.as_array()
+        .unwrap()
+        .iter()
+        .find(|item| item["name"] == name)
+        .expect(name)
 }
 
 #[test]

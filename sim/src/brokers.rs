@@ -39,10 +39,10 @@ impl Simulation {
     fn members_for(&self, own: Owner) -> Option<Members> {
         match self.settings.brokers {
             1 => Some(Members::single_broker()),
-            _ => {
-                let is_broker = self.metadata.is_registered(own);
-                is_broker.then(|| self.metadata.members(self.world.now_ms()))
-            }
+            _ => self
+                .metadata
+                .is_registered(own)
+                .then(|| self.metadata.members(self.world.now_ms())),
         }
     }
 
@@ -128,9 +128,12 @@ impl Simulation {
         self.end_process(process.running.id);
         // Its tasks from earlier leaderships stop with it.
         let is_same = |other: &Owner| Some(*other) == own;
-        let others = self.processes.iter();
-        let others = others.filter(|(_, process)| is_same(&process.running.own));
-        let others: Vec<ProcessId> = others.map(|(id, _)| *id).collect();
+        let others: Vec<ProcessId> = self
+            .processes
+            .iter()
+            .filter(|(_, process)| is_same(&process.running.own))
+            .map(|(id, _)| *id)
+            .collect();
         for id in others {
             self.end_process(id);
         }

@@ -114,10 +114,14 @@ impl Bucket {
         lag_ms: u64,
     ) -> Vec<ListedObject> {
         let then_ms = now_ms.saturating_sub(lag_ms);
-        let present = self.objects.iter();
-        let present = present.filter(|(_, object)| object.written_ms <= then_ms || lag_ms == 0);
-        let gone = self.ghosts.iter();
-        let gone = gone.filter(|(_, (_, deleted_ms))| *deleted_ms > then_ms);
+        let present = self
+            .objects
+            .iter()
+            .filter(|(_, object)| object.written_ms <= then_ms || lag_ms == 0);
+        let gone = self
+            .ghosts
+            .iter()
+            .filter(|(_, (_, deleted_ms))| *deleted_ms > then_ms);
         let all: BTreeMap<&String, &Object> = present
             .chain(gone.map(|(key, (object, _))| (key, object)))
             .collect();

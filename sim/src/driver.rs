@@ -296,8 +296,7 @@ impl SegmentSource for Source {
         let delay_ms = self.world.draw(|rng| rng.below(20));
         self.world
             .ask(delay_ms, move |simulation| {
-                let process = simulation.processes.get(&process);
-                let process = process.ok_or(LogError::Failed)?;
+                let process = simulation.processes.get(&process).ok_or(LogError::Failed)?;
                 process.replica.log().segment_context(base, end)
             })
             .await

@@ -39,11 +39,12 @@ impl Simulation {
         self.settings.tiering = true;
         self.settings.storage_full = false;
         self.settings.clock_suspect = false;
-        let deposed = self
+        let deposed: Vec<ProcessId> = self
             .processes
             .iter()
-            .filter(|(_, process)| process.is_deposed);
-        let deposed: Vec<ProcessId> = deposed.map(|(id, _)| *id).collect();
+            .filter(|(_, process)| process.is_deposed)
+            .map(|(id, _)| *id)
+            .collect();
         for id in deposed {
             self.end_process(id);
         }

@@ -97,8 +97,11 @@ impl Faults {
 
     /// Returns the faults that were never injected.
     pub fn missing(&self) -> Vec<Fault> {
-        let all = Fault::value_variants().iter().copied();
-        all.filter(|&fault| self.of(fault) == 0).collect()
+        Fault::value_variants()
+            .iter()
+            .copied()
+            .filter(|&fault| self.of(fault) == 0)
+            .collect()
     }
 }
 

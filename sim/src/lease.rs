@@ -41,8 +41,9 @@ fn who_is_cut_off_from_the_quorum_deletes_nothing_of_its_successor() {
 
 #[test]
 fn without_the_lease_it_would() {
-    let found = (1..=4).filter_map(|seed| cut_off(seed, Some(Bug::LeaseIgnored)));
-    let found: Vec<String> = found.collect();
+    let found: Vec<String> = (1..=4)
+        .filter_map(|seed| cut_off(seed, Some(Bug::LeaseIgnored)))
+        .collect();
     assert!(
         found
             .iter()

@@ -69,8 +69,10 @@ fn main() -> anyhow::Result<ExitCode> {
     }
     let bug = match &args.bug {
         Some(name) => {
-            let known = bugs.iter().find(|(known, _)| known == name);
-            let known = known.with_context(|| format!("no bug is called {name}; see --list-bugs"));
+            let known = bugs
+                .iter()
+                .find(|(known, _)| known == name)
+                .with_context(|| format!("no bug is called {name}; see --list-bugs"));
             Some(known?.1)
         }
         None => None,

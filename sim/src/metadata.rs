@@ -63,8 +63,9 @@ impl Metadata {
     }
 
     fn apply(&mut self, command: &Command) -> Applied {
-        let applied = self.image.apply(command);
-        applied.unwrap_or_else(|rejected| panic!("{command:?}: {rejected}"))
+        self.image
+            .apply(command)
+            .unwrap_or_else(|rejected| panic!("{command:?}: {rejected}"))
     }
 
     pub(crate) fn cluster(&self) -> Uuid {

@@ -54,8 +54,10 @@ fn read(simulation: &Simulation) {
         .draw(|rng| rng.within(local.get(), end.get() - 1));
     let newest = local.max(Offset::new(end.get() - 1));
     for from in [in_tier.max(log.log_start()), Offset::new(any), newest] {
-        let slice = replica.view().read(from, end, 4_000);
-        let slice = slice.unwrap_or_else(|error| panic!("a read at {from}: {error}"));
+        let slice = replica
+            .view()
+            .read(from, end, 4_000)
+            .unwrap_or_else(|error| panic!("a read at {from}: {error}"));
         assert_eq!(simulation.check.read(from, &slice), Ok(()));
     }
 }

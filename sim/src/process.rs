@@ -294,9 +294,10 @@ impl Simulation {
             }
             let long = self.world.draw(|rng| rng.per_mille(100));
             if let Some(checkpoint) = process.env.journal.begin_checkpoint(shard, long) {
-                let synced = checkpoint.sync(0, 1);
-                let finished = synced.and_then(|()| checkpoint.finish(marks));
-                finished.expect("a checkpoint goes well");
+                checkpoint
+                    .sync(0, 1)
+                    .and_then(|()| checkpoint.finish(marks))
+                    .expect("a checkpoint goes well");
             }
         }
     }

@@ -158,10 +158,11 @@ fn is_license_file(path: &Path) -> bool {
 
 /// Texts of the components that are not crates.
 fn other_texts() -> Texts {
-    let notice = KAFKA_README
+    let notice: Vec<_> = KAFKA_README
         .lines()
-        .filter_map(|line| line.strip_prefix('>'));
-    let notice: Vec<_> = notice.map(str::trim).collect();
+        .filter_map(|line| line.strip_prefix('>'))
+        .map(str::trim)
+        .collect();
     let mut texts = Texts::from([
         ("Apache Kafka: NOTICE".to_owned(), notice.join("\n")),
         ("Apache Kafka: Apache-2.0".to_owned(), APACHE_2.to_owned()),

@@ -92,10 +92,13 @@ fn run_package(package: &[&str], arguments: &[String]) -> Result<()> {
 }
 
 fn execute(command: &mut Command) -> Result<()> {
-    let status = command.status();
-    let status = status.with_context(|| format!("cannot start {:?}", command.get_program()))?;
-    let words = std::iter::once(command.get_program()).chain(command.get_args());
-    let words: Vec<_> = words.map(|word| word.to_string_lossy()).collect();
+    let status = command
+        .status()
+        .with_context(|| format!("cannot start {:?}", command.get_program()))?;
+    let words: Vec<_> = std::iter::once(command.get_program())
+        .chain(command.get_args())
+        .map(|word| word.to_string_lossy())
+        .collect();
     ensure!(status.success(), "`{}` failed: {status}", words.join(" "));
     Ok(())
 }

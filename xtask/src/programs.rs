@@ -124,8 +124,9 @@ pub(crate) fn workspace(repository: &Path) -> Result<Metadata> {
 /// The version that all packages of the workspace share.
 pub(crate) fn version(workspace: &Metadata) -> Result<String> {
     let mut packages = workspace.packages.iter();
-    let broker = packages.find(|found| found.name.as_str() == PACKAGES[0]);
-    let broker = broker.with_context(|| format!("the workspace has no package {}", PACKAGES[0]))?;
+    let broker = packages
+        .find(|found| found.name.as_str() == PACKAGES[0])
+        .with_context(|| format!("the workspace has no package {}", PACKAGES[0]))?;
     Ok(broker.version.to_string())
 }
 

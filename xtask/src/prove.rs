@@ -52,8 +52,11 @@ pub(crate) fn run(arguments: &Prove) -> Result<()> {
 }
 
 fn select(arguments: &Prove) -> Result<Vec<Proof>> {
-    let paths = arguments.changed.as_deref().map(changed::paths);
-    let paths = paths.transpose()?;
+    let paths = arguments
+        .changed
+        .as_deref()
+        .map(changed::paths)
+        .transpose()?;
     let is_selected = |proof: &Proof| {
         let is_implied = match &paths {
             Some(paths) => changed::affects(paths, *proof),
@@ -107,8 +110,8 @@ mod tests {
             Ok(())
         });
         let table = table(&outcomes);
-        let words = table.split_whitespace();
-        let words: Vec<_> = words
+        let words: Vec<_> = table
+            .split_whitespace()
             .filter(|word| !word.contains(char::is_numeric))
             .collect();
         let expected = "PROOF SECONDS RESULT tier FAILED: no store upgrade passed passed, failed";

@@ -108,11 +108,13 @@ impl Monitor {
 
     /// Returns the brokers to probe before the next step.
     pub fn probe_targets(&self, image: &Image) -> Vec<BrokerId> {
-        let others = image
+        image
             .brokers()
-            .filter(|it| it.id != self.registration.broker);
-        let live = others.filter(|it| self.wants_probes && !it.fenced);
-        live.map(|it| it.id).take(PROBE_PEERS_MAX).collect()
+            .filter(|it| it.id != self.registration.broker)
+            .filter(|it| self.wants_probes && !it.fenced)
+            .map(|it| it.id)
+            .take(PROBE_PEERS_MAX)
+            .collect()
     }
 
     /// Returns the command to propose, if any. Later steps repeat it until the metadata reflects
@@ -134,12 +136,13 @@ impl Monitor {
                 .broker(id)
                 .is_some_and(|it| !it.fenced && !it.is_impaired())
         };
-        let followers = observation
+        let followers: Vec<FollowerLag> = observation
             .followers
             .0
             .iter()
-            .filter(|(id, _)| is_healthy(**id));
-        let followers: Vec<FollowerLag> = followers.map(|(_, lag)| *lag).collect();
+            .filter(|(id, _)| is_healthy(**id))
+            .map(|(_, lag)| *lag)
+            .collect();
         let is_lagging = followers.iter().any(|it| it.lag_ms >= PROBE_LAG_MS);
         let is_unreachable = is_lagging && self.probe_failures >= PROBE_FAILURES_MIN;
         let is_stalled = connected_ms >= STALL_MS && are_most_stalled(&followers);

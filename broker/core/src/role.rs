@@ -64,9 +64,11 @@ impl Role {
             registered.is_some_and(|registered| !registered.fenced && may_join(registered))
                 && !partition.offline.contains(&broker)
         };
-        let others = partition.replicas.iter().copied();
-        let others =
-            others.filter(|broker| *broker != broker_id && !partition.isr.contains(broker));
+        let others = partition
+            .replicas
+            .iter()
+            .copied()
+            .filter(|broker| *broker != broker_id && !partition.isr.contains(broker));
         let in_sync = partition.isr.iter().copied();
         let complete = partition.isr.iter().chain(&partition.eligible).copied();
         let successors: Vec<BrokerId> = complete.filter(|broker| *broker != broker_id).collect();

@@ -95,8 +95,8 @@ fn add_group(
     let offsets = assignment
         .partitions
         .iter()
-        .map(|partition| (*partition, offset.clone()));
-    let offsets = offsets.collect();
+        .map(|partition| (*partition, offset.clone()))
+        .collect();
     send(
         coordinator,
         &group,

@@ -133,8 +133,9 @@ impl AppendTimes {
 
     /// Returns the offset and time of each marker in a range.
     pub(crate) fn within(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
-        let marks = self.markers.iter().map(|mark| (mark.offset, mark.ms));
-        marks
+        self.markers
+            .iter()
+            .map(|mark| (mark.offset, mark.ms))
             .filter(|(offset, _)| offsets.contains(offset))
             .collect()
     }

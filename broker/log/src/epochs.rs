@@ -48,8 +48,10 @@ impl Epochs {
         let next_index = self
             .entries
             .partition_point(|&(_, start)| start <= offsets.start);
-        let from = self.entries.iter().skip(next_index.saturating_sub(1));
-        from.take_while(|&&(_, start)| start < offsets.end)
+        self.entries
+            .iter()
+            .skip(next_index.saturating_sub(1))
+            .take_while(|&&(_, start)| start < offsets.end)
             .copied()
             .collect()
     }
@@ -121,8 +123,11 @@ impl Epochs {
     /// Appends the epochs of `other` for offsets from `from` on. Existing entries are kept.
     pub fn extend(&mut self, other: &Epochs, from: Offset) {
         let first = other.at(from).map(|epoch| (epoch, from));
-        let later = other.entries.iter().copied();
-        let later = later.filter(|&(_, start)| first.is_none() || start > from);
+        let later = other
+            .entries
+            .iter()
+            .copied()
+            .filter(|&(_, start)| first.is_none() || start > from);
         for (epoch, start) in first.into_iter().chain(later) {
             if self.last() < Some(epoch) {
                 self.entries.push((epoch, start));
@@ -138,13 +143,13 @@ impl Epochs {
     /// Builds a history from epochs and their start offsets. Returns `None` unless both strictly
     /// increase.
     pub fn from_entries(entries: &[(LeaderEpoch, Offset)]) -> Option<Epochs> {
-        let is_increasing = entries
+        entries
             .iter()
             .zip(entries.iter().skip(1))
-            .all(|(before, after)| before.0 < after.0 && before.1 < after.1);
-        is_increasing.then(|| Epochs {
-            entries: entries.to_vec(),
-        })
+            .all(|(before, after)| before.0 < after.0 && before.1 < after.1)
+            .then(|| Epochs {
+                entries: entries.to_vec(),
+            })
     }
 }
 
@@ -178,8 +183,11 @@ mod tests {
         let epochs = epochs(&[(1, 0), (3, 10), (4, 25)]);
         let covering = |range: Range<u64>| -> Vec<u32> {
             let range = Offset::new(range.start)..Offset::new(range.end);
-            let covering = epochs.covering(range).into_iter();
-            covering.map(|(LeaderEpoch(epoch), _)| epoch).collect()
+            epochs
+                .covering(range)
+                .into_iter()
+                .map(|(LeaderEpoch(epoch), _)| epoch)
+                .collect()
         };
         assert_eq!(covering(0..10), [1]);
         assert_eq!(covering(9..11), [1, 3]);

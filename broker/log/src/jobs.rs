@@ -61,8 +61,10 @@ impl SyncJob {
             return Ok(None);
         };
         let mut bytes = vec![0; len as usize];
-        let got = range.file.read_at(&mut bytes, range.from);
-        let got = got.map_err(|source| self.io_error("read", range.base, source))?;
+        let got = range
+            .file
+            .read_at(&mut bytes, range.from)
+            .map_err(|source| self.io_error("read", range.base, source))?;
         bytes.truncate(got);
         let bytes = Bytes::from(bytes);
         let mut end = range.start;

@@ -376,8 +376,12 @@ impl Journal {
     ) -> Result<bool, LogError> {
         let frame = builder.finish(self.salt, state.next_frame, state.live_from);
         let path = block_path(shard, state.active.number);
-        let file = state.active.file.as_ref().map(Arc::clone);
-        let file = file.expect("a block is created before it is written to");
+        let file = state
+            .active
+            .file
+            .as_ref()
+            .map(Arc::clone)
+            .expect("a block is created before it is written to");
         if let Err(error) = file.write_at(&[&frame], state.position) {
             // The partial frame was never synced, and the next frame overwrites it.
             if is_full(&error) {
@@ -400,8 +404,9 @@ impl Journal {
     fn wait_for_checkpoint(&self, shard: usize) -> MutexGuard<'_, State> {
         let state = self.lock(shard);
         let ended = &self.shard_journal(shard).checkpoint_ended;
-        let state = ended.wait_while(state, |state| state.checkpoint_is_running);
-        state.unwrap_or_else(PoisonError::into_inner)
+        ended
+            .wait_while(state, |state| state.checkpoint_is_running)
+            .unwrap_or_else(PoisonError::into_inner)
     }
 
     fn lock(&self, shard: usize) -> MutexGuard<'_, State> {
@@ -493,7 +498,7 @@ fn sync_files<'a>(
     files: impl IntoIterator<Item = (&'a (PartitionKey, Offset), &'a Arc<dyn DiskFile>)>,
 ) -> Result<(), LogError> {
     files.into_iter().try_for_each(|(&(key, base), file)| {
-        let synced = file.sync();
-        synced.map_err(|source| LogError::io("sync", &files::offset_path(key, base, LOG))(source))
+        file.sync()
+            .map_err(|source| LogError::io("sync", &files::offset_path(key, base, LOG))(source))
     })
 }

@@ -86,8 +86,12 @@ pub struct ActiveProducer {
 /// or verification fails.
 pub fn highest_producer_id(snapshot: &[u8]) -> Option<i64> {
     let producers = Producers::decode(snapshot)?;
-    let known = producers.by_id.keys().max().copied();
-    known.max(producers.expired_id_max)
+    producers
+        .by_id
+        .keys()
+        .max()
+        .copied()
+        .max(producers.expired_id_max)
 }
 
 /// State of all producers of a partition. Eviction is ordered by offset, so replicas and recovery
@@ -247,8 +251,10 @@ impl Producers {
         let expires = |producer: &Producer| {
             wall_ms.saturating_sub(producer.idle_since_ms()) >= PRODUCER_IDLE_MS_MIN
         };
-        let oldest = self.by_recency.first();
-        let oldest = oldest.and_then(|(_, id)| self.by_id.get(id));
+        let oldest = self
+            .by_recency
+            .first()
+            .and_then(|(_, id)| self.by_id.get(id));
         let has_capacity = self.by_id.len() < producers_max || oldest.is_some_and(expires);
         match identity.base_sequence {
             0 if has_capacity => ProducerCheck::Fresh,

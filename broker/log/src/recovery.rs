@@ -32,8 +32,9 @@ impl Log {
         let dir = files::partition_dir(key);
         let names = match env.disk.list(&dir) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                let created = env.disk.create_dir_all(&dir);
-                created.map_err(LogError::io("create", &dir))?;
+                env.disk
+                    .create_dir_all(&dir)
+                    .map_err(LogError::io("create", &dir))?;
                 PartitionFiles::default()
             }
             listed => PartitionFiles::from_listing(listed.map_err(LogError::io("list", &dir))?),

@@ -51,9 +51,11 @@ impl Log {
 
     /// Returns the local sealed segments that end at or below `limit`, oldest first.
     pub(crate) fn sealed_segments(&self, limit: Offset) -> impl Iterator<Item = &Arc<Segment>> {
-        let sealed = self.segments.split_last().map(|(_, sealed)| sealed);
-        let sealed = sealed.unwrap_or_default().iter();
-        sealed
+        self.segments
+            .split_last()
+            .map(|(_, sealed)| sealed)
+            .unwrap_or_default()
+            .iter()
             .filter(|segment| self.is_local(segment))
             .take_while(move |segment| segment.end_offset() <= limit)
     }
@@ -107,9 +109,11 @@ impl Log {
     /// Returns the base offset of the first segment that remains once all segments below the local
     /// start are reclaimed.
     pub(crate) fn first_retained_base(&self) -> Offset {
-        let mut segments = self.segments.iter();
-        let kept = segments.find(|segment| self.local_start < segment.end_offset());
-        kept.unwrap_or_else(|| self.active()).base_offset()
+        self.segments
+            .iter()
+            .find(|segment| self.local_start < segment.end_offset())
+            .unwrap_or_else(|| self.active())
+            .base_offset()
     }
 
     /// Seals the active segment if it is entirely below the log start, so that it can be reclaimed.

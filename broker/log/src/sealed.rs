@@ -55,9 +55,11 @@ impl Log {
 
     /// Returns the total size of the segments that start at or above `offset`.
     pub fn bytes_from(&self, offset: Offset) -> u64 {
-        let segments = self.segments.iter();
-        let above = segments.filter(|segment| segment.base_offset() >= offset);
-        above.map(|segment| segment.size_bytes()).sum()
+        self.segments
+            .iter()
+            .filter(|segment| segment.base_offset() >= offset)
+            .map(|segment| segment.size_bytes())
+            .sum()
     }
 
     /// Returns the metadata of the segment from `base` to `end`. Reads one small file. Fails with
@@ -71,8 +73,8 @@ impl Log {
             });
         }
         let path = files::offset_path(self.key, end, PRODUCERS);
-        let producers = files::read_small(&*self.env.disk, &path)?;
-        let producers = producers.and_then(|bytes| Producers::decode(&bytes));
+        let producers =
+            files::read_small(&*self.env.disk, &path)?.and_then(|bytes| Producers::decode(&bytes));
         // Keep the snapshot small: every read from the tier loads the footer that holds it.
         let producers = producers.map(|mut producers| {
             producers.evict(PRODUCERS_RETAINED_MIN, Offset::MAX);

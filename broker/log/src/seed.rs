@@ -52,8 +52,7 @@ impl Log {
         }
         let staging = PathBuf::from(format!("{}.{STAGING_EXTENSION}", dir.display()));
         remove_staging_dir(disk, &staging)?;
-        let created = create_dir_all_synced(disk, &staging);
-        created.map_err(LogError::io("create", &staging))?;
+        create_dir_all_synced(disk, &staging).map_err(LogError::io("create", &staging))?;
         for (name, bytes) in &contents {
             write_synced(disk, &staging.join(name), bytes)?;
         }

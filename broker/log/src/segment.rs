@@ -81,8 +81,9 @@ impl Segment {
 
     pub(crate) fn open(&self, env: &LogEnv) -> Result<Arc<dyn DiskFile>, LogError> {
         let path = self.log_path();
-        let opened = env.files.get(&*env.disk, &path);
-        opened.map_err(LogError::io("open", &path))
+        env.files
+            .get(&*env.disk, &path)
+            .map_err(LogError::io("open", &path))
     }
 
     /// Runs `change` on the in-memory index, if it is loaded.
@@ -107,8 +108,8 @@ impl Segment {
     /// Returns the last indexed position at or below `offset`, if the index is in memory.
     pub(crate) fn locate_in_memory(&self, offset: Offset) -> Option<IndexPosition> {
         let relative_offset = offset.since(self.base_offset);
-        let found = self.read_index(|index| index.at_offset(relative_offset));
-        found.map(|(entry, next)| self.position_of(entry, next))
+        self.read_index(|index| index.at_offset(relative_offset))
+            .map(|(entry, next)| self.position_of(entry, next))
     }
 
     /// Returns the last indexed position at or below `offset`.

@@ -45,10 +45,11 @@ impl StartOffsets {
 
     /// Decodes the first intact copy, of either size.
     pub(crate) fn decode(bytes: &[u8]) -> Option<StartOffsets> {
-        let copies = COPY_BYTES
+        COPY_BYTES
             .iter()
-            .flat_map(|&copy_bytes| bytes.chunks(copy_bytes));
-        copies.filter_map(StartOffsets::decode_copy).next()
+            .flat_map(|&copy_bytes| bytes.chunks(copy_bytes))
+            .filter_map(StartOffsets::decode_copy)
+            .next()
     }
 
     fn decode_copy(bytes: &[u8]) -> Option<StartOffsets> {

@@ -552,8 +552,12 @@ mod tests {
         trash.delete_replica(key(KEPT, 1)).unwrap();
         trash.delete_replica(key(KEPT, 0)).unwrap();
         finish(&mut trash, 2);
-        let remaining = disk.list(Path::new(TOPICS_DIR)).unwrap();
-        let remaining: Vec<String> = remaining.into_iter().map(|(name, _)| name).collect();
+        let remaining: Vec<String> = disk
+            .list(Path::new(TOPICS_DIR))
+            .unwrap()
+            .into_iter()
+            .map(|(name, _)| name)
+            .collect();
         assert_eq!(remaining, [DELETED.to_string(), UNKNOWN.to_string()]);
     }
 

@@ -150,10 +150,11 @@ impl LogView {
     /// See [`Log::copy_start`].
     pub fn copy_start(&self) -> Offset {
         let view = &*self.0;
-        let mut segments = view.segments.iter();
-        let first = segments.find(|segment| view.local_start < segment.end_offset());
-        let first = first.or(view.segments.last());
-        first.map_or(view.local_start, |segment| segment.base_offset())
+        view.segments
+            .iter()
+            .find(|segment| view.local_start < segment.end_offset())
+            .or(view.segments.last())
+            .map_or(view.local_start, |segment| segment.base_offset())
     }
 
     /// Returns an upper bound on the append time of the records below `end`, in milliseconds since
@@ -259,10 +260,9 @@ impl LogView {
 
 impl Snapshot {
     fn read(&self, from: Offset, limit: Offset, bytes_max: usize) -> Result<ReadSlice, LogError> {
-        let read = self
-            .segment_view_for(from)
-            .and_then(|segment_view| segment_view.read(from, limit, bytes_max));
-        read.map_err(|error| self.classify_error(error, from))
+        self.segment_view_for(from)
+            .and_then(|segment_view| segment_view.read(from, limit, bytes_max))
+            .map_err(|error| self.classify_error(error, from))
     }
 
     fn out_of_range(&self, requested: Offset) -> LogError {
@@ -331,8 +331,8 @@ impl Snapshot {
             .partition_point(|segment| segment.base_offset() <= offset);
         let segment_view = next_index
             .checked_sub(1)
-            .and_then(|at| self.segment_view(at));
-        let segment_view = segment_view.ok_or_else(|| self.out_of_range(offset))?;
+            .and_then(|at| self.segment_view(at))
+            .ok_or_else(|| self.out_of_range(offset))?;
         match self.segments.get(next_index) {
             // The offset is in a gap between two segments, so a segment is missing.
             Some(next) if segment_view.end <= offset => {

@@ -47,8 +47,9 @@ pub static KEYS: LazyLock<Vec<Key>> = LazyLock::new(|| {
         })
     };
     let topic_keys = TOPIC_SETTINGS.iter().filter_map(topic_key);
-    let leading_keys = KEYS_BEFORE_TOPICS.iter().copied();
-    leading_keys
+    KEYS_BEFORE_TOPICS
+        .iter()
+        .copied()
         .chain(topic_keys)
         .chain(KEYS_AFTER_TOPICS.iter().copied())
         .collect()

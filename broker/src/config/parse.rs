@@ -196,8 +196,9 @@ fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
     let mut overrides = TopicConfig::default();
     for setting in TOPIC_SETTINGS {
         if let Some(key) = setting.key {
-            let set = overrides.set(setting, reader.number(key)?);
-            set.expect("a value within the table's range is valid for the setting");
+            overrides
+                .set(setting, reader.number(key)?)
+                .expect("a value within the table's range is valid for the setting");
         }
     }
     let config = overrides.effective(&EffectiveConfig::default());
@@ -326,8 +327,10 @@ impl Reader<'_> {
         // A negative number only ever means unlimited.
         let non_negative = u64::try_from(number).ok();
         let is_allowed = non_negative.is_none_or(|number| (min..=max).contains(&number));
-        let number = T::try_from(number).ok().filter(|_| is_allowed);
-        number.ok_or_else(|| form.out_of_range())
+        T::try_from(number)
+            .ok()
+            .filter(|_| is_allowed)
+            .ok_or_else(|| form.out_of_range())
     }
 
     fn conflict(&self, name: &str, problem: String) -> ConfigError {

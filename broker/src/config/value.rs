@@ -28,8 +28,11 @@ pub(super) fn host_and_port(text: &str) -> Result<String, String> {
 /// Parses a comma-separated list of addresses, or `none`.
 pub(super) fn addresses(text: &str) -> Result<Vec<String>, String> {
     let none = text == "none";
-    let listed = text.split(',').map(str::trim).filter(|_| !none);
-    listed.map(host_and_port).collect()
+    text.split(',')
+        .map(str::trim)
+        .filter(|_| !none)
+        .map(host_and_port)
+        .collect()
 }
 
 /// A name that is safe in logs and metrics: 1 to 253 of letters, digits, `.`, `_` and `-`.

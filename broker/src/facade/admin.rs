@@ -331,12 +331,16 @@ impl Broker {
         count: usize,
     ) -> Vec<Topic> {
         let image = self.image();
-        let topics = image.topics().filter(|topic| {
-            topic.name.as_str() > after
-                && (namespace.is_empty() || topic.name.namespace() == namespace)
-                && self.may_describe(principal, Resource::Topic(&topic.name))
-        });
-        topics.take(count).cloned().collect()
+        image
+            .topics()
+            .filter(|topic| {
+                topic.name.as_str() > after
+                    && (namespace.is_empty() || topic.name.namespace() == namespace)
+                    && self.may_describe(principal, Resource::Topic(&topic.name))
+            })
+            .take(count)
+            .cloned()
+            .collect()
     }
 
     /// Returns the topic's effective settings.

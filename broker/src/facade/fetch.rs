@@ -202,8 +202,8 @@ impl Broker {
             let resolved = self.resolve_one(&entry.partition, entry.position).await?;
             Ok((entry, resolved))
         };
-        let resolved_entries = join_all(entries.into_iter().map(resolve)).await;
-        resolved_entries
+        join_all(entries.into_iter().map(resolve))
+            .await
             .into_iter()
             .map(PartitionRead::new)
             .collect()

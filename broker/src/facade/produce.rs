@@ -86,12 +86,14 @@ impl Broker {
         let memory = self.reserve_request(bytes).await;
         let (sender, response) = oneshot::channel();
         self.append(request, ReplyRoute::Call(sender), memory);
-        let result = response.await.unwrap_or(Err(Rejection::OutcomeUnknown));
-        let result = result.map_err(|rejection| BrokerError::Rejected {
-            topic: topic.to_string(),
-            partition,
-            rejection,
-        });
+        let result = response
+            .await
+            .unwrap_or(Err(Rejection::OutcomeUnknown))
+            .map_err(|rejection| BrokerError::Rejected {
+                topic: topic.to_string(),
+                partition,
+                rejection,
+            });
         self.observe_produce(records, bytes, result.as_ref().err());
         ProduceResult { partition, result }
     }
@@ -163,8 +165,10 @@ impl Broker {
         principal: &Principal,
         request: RecordsRequest,
     ) -> Result<Vec<ProduceResult>, BrokerError> {
-        let appends = self.split(principal, request)?;
-        let appends = appends.into_iter().map(|append| self.produce(append));
+        let appends = self
+            .split(principal, request)?
+            .into_iter()
+            .map(|append| self.produce(append));
         Ok(futures::future::join_all(appends).await)
     }
 
@@ -273,11 +277,13 @@ impl Broker {
             self.authorize(principal, Action::Produce, Resource::Cluster)?;
             return Ok((self.metadata.allocate_producer_id().await?, 0));
         }
-        let name = ProducerName::parse(name, &self.settings.default_namespace);
-        let name = name.map_err(|source| BrokerError::Name {
-            field: "producer_name",
-            source,
-        })?;
+        let name =
+            ProducerName::parse(name, &self.settings.default_namespace).map_err(|source| {
+                BrokerError::Name {
+                    field: "producer_name",
+                    source,
+                }
+            })?;
         self.authorize(principal, Action::Produce, Resource::Producer(&name))?;
         self.metadata.init_named_producer(name).await
     }

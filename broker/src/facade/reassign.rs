@@ -64,8 +64,9 @@ impl Broker {
         let mut tier_problems = HashMap::new();
         let check = |replica_move: &ReplicaMove| {
             let target = image.check_reassignment(replica_move)?;
-            let topic = image.topic_by_id(TopicId(replica_move.partition.topic));
-            let topic = topic.expect("the reassignment was validated");
+            let topic = image
+                .topic_by_id(TopicId(replica_move.partition.topic))
+                .expect("the reassignment was validated");
             let current = &topic.partitions[replica_move.partition.index as usize].replicas;
             if target.iter().all(|id| current.contains(id)) {
                 return Ok(());

@@ -91,8 +91,10 @@ impl Broker {
         }
         let image = self.image();
         let addresses = image.broker(broker).map(|broker| &broker.addresses);
-        let address = addresses.and_then(|addresses| addresses.get(CLIENT_LISTENER));
-        address.cloned().unwrap_or_default()
+        addresses
+            .and_then(|addresses| addresses.get(CLIENT_LISTENER))
+            .cloned()
+            .unwrap_or_default()
     }
 
     /// Returns a partition of which this broker has a replica.
@@ -191,10 +193,9 @@ impl Broker {
 
 fn index_of(topic: &Topic, partition: i32) -> Result<PartitionIdx, BrokerError> {
     let partitions = topic.partitions.len() as u32;
-    let index = u32::try_from(partition)
+    u32::try_from(partition)
         .ok()
-        .filter(|index| *index < partitions);
-    index
+        .filter(|index| *index < partitions)
         .map(PartitionIdx)
         .ok_or_else(|| BrokerError::PartitionNotFound {
             topic: topic.name.to_string(),

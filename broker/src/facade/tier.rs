@@ -80,8 +80,9 @@ impl Broker {
             let blocked = state.blocked.get(&partition.handle.key).cloned();
             let uploading = state.uploading.get(&partition.handle.key).copied();
             async move {
-                let view = timeout_at(deadline, partition.handle.tier_view());
-                let view = view.await.ok()??;
+                let view = timeout_at(deadline, partition.handle.tier_view())
+                    .await
+                    .ok()??;
                 let published = partition.handle.published()?;
                 let (tiered, unreadable) = self.tiered_size(&partition, head, deadline).await;
                 Some(PartitionTier {
@@ -117,8 +118,10 @@ impl Broker {
                 (None, Some(message.to_owned()))
             }
             Ok(Ok(manifest)) => {
-                let pages = manifest.pages.iter();
-                let pages = pages.map(|page| (page.segment_bytes, u64::from(page.entries)));
+                let pages = manifest
+                    .pages
+                    .iter()
+                    .map(|page| (page.segment_bytes, u64::from(page.entries)));
                 let entries = manifest
                     .entries
                     .iter()

@@ -200,8 +200,10 @@ impl Verifier<'_> {
             .image()
             .partition(target.key)
             .and_then(|it| it.leader);
-        let replica = broker.registry.get(target.key);
-        let replica = replica.filter(|_| leader == Some(broker.identity.broker_id));
+        let replica = broker
+            .registry
+            .get(target.key)
+            .filter(|_| leader == Some(broker.identity.broker_id));
         let local_start = replica.and_then(|it| Some(it.published()?.view.local_start()));
         let event = VerifyEvent::Problem {
             topic: target.topic.to_string(),

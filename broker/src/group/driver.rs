@@ -95,8 +95,8 @@ impl Driver {
             }
             Ok(replay)
         };
-        let replay = spawn_blocking(read).await;
-        let replay: Result<Replay, LoadError> = replay.expect("reading does not panic");
+        let replay: Result<Replay, LoadError> =
+            spawn_blocking(read).await.expect("reading does not panic");
         Ok((partition, replay?))
     }
 

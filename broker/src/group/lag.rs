@@ -92,9 +92,9 @@ async fn remote_offsets(
     let image = parts.metadata.image();
     let committed = groups.iter().flat_map(|group| &group.offsets);
     let not_local = committed.filter(|(key, _)| !parts.metadata.holds(*key));
-    let leaders =
-        not_local.filter_map(|(key, _)| Some((image.partition(*key)?.leader?, TopicId(key.topic))));
-    let leaders: BTreeSet<_> = leaders.collect();
+    let leaders: BTreeSet<_> = not_local
+        .filter_map(|(key, _)| Some((image.partition(*key)?.leader?, TopicId(key.topic))))
+        .collect();
     let mut offsets = BTreeMap::new();
     for (leader, id) in leaders {
         let Some((forwarding, topic)) = parts.forwarding.as_ref().zip(image.topic_by_id(id)) else {

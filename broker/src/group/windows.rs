@@ -133,8 +133,9 @@ impl Group {
                 message,
             ));
         }
-        let partition_stats = self.partitions.iter();
-        let partition_stats = partition_stats
+        let partition_stats = self
+            .partitions
+            .iter()
             .filter_map(|(partition, stats)| Some((sample.partitions.get(partition)?, stats)));
         let mut worst: Option<(FindingReason, &PartitionSample)> = None;
         for (progress, stats) in partition_stats {

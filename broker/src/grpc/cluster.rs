@@ -26,8 +26,9 @@ impl ClusterService for Service {
     ) -> Result<Response<v1::GetClusterResponse>, Status> {
         self.authorize_cluster(&request)?;
         let image = self.broker.image();
-        let moving = image.all_partitions();
-        let moving = moving.filter(|(_, partition)| !partition.moving_to.is_empty());
+        let moving = image
+            .all_partitions()
+            .filter(|(_, partition)| !partition.moving_to.is_empty());
         let partitions: usize = image.topics().map(|topic| topic.partitions.len()).sum();
         Ok(Response::new(v1::GetClusterResponse {
             cluster_id: self.broker.cluster_id().to_string(),
@@ -167,8 +168,9 @@ impl ClusterService for Service {
     ) -> Result<Response<v1::RebalancePartitionsResponse>, Status> {
         let principal = self.principal(&request);
         let validate_only = request.into_inner().validate_only;
-        let plan = self.operate(&principal, Operation::Rebalance, validate_only);
-        let plan = plan.await?;
+        let plan = self
+            .operate(&principal, Operation::Rebalance, validate_only)
+            .await?;
         Ok(Response::new(v1::RebalancePartitionsResponse { plan }))
     }
 

@@ -56,8 +56,9 @@ pub(super) fn expected_offset(offset: Option<i64>) -> Result<Option<Offset>, Bro
 
 pub(super) fn leader_epoch(epoch: Option<i32>) -> Result<Option<LeaderEpoch>, BrokerError> {
     let parse = |epoch| {
-        let epoch = u32::try_from(epoch).map(LeaderEpoch);
-        epoch.map_err(|_| BrokerError::invalid("leader_epoch", "it is negative"))
+        u32::try_from(epoch)
+            .map(LeaderEpoch)
+            .map_err(|_| BrokerError::invalid("leader_epoch", "it is negative"))
     };
     epoch.map(parse).transpose()
 }

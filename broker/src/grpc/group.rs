@@ -22,8 +22,8 @@ impl GroupService for Service {
         let principal = self.principal(&request);
         let request = request.into_inner();
         let namespace = Some(request.namespace.as_str()).filter(|namespace| !namespace.is_empty());
-        let page_size = convert::size("page_size", request.page_size, LIST_PAGE_SIZE_MAX)?;
-        let page_size = page_size.min(LIST_PAGE_SIZE_MAX);
+        let page_size = convert::size("page_size", request.page_size, LIST_PAGE_SIZE_MAX)?
+            .min(LIST_PAGE_SIZE_MAX);
         let mut after = match request.page_token.as_str() {
             "" => None,
             token => Some(page_token(token)?),
@@ -34,8 +34,8 @@ impl GroupService for Service {
         let next = loop {
             let listed = self
                 .broker
-                .list_groups(&principal, namespace, after.as_ref(), page_size);
-            let listed = listed.await?;
+                .list_groups(&principal, namespace, after.as_ref(), page_size)
+                .await?;
             let is_last = listed.len() < page_size;
             after = listed.last().map(|group| group.summary.key.clone());
             let wire = listed.iter().map(|group| group_to_wire(&group.summary));

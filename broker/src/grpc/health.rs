@@ -74,8 +74,10 @@ fn merge(
             .any(|it| has_reason(it, Reason::QuorumLost))
     };
     let own_id = answered[0].0;
-    let in_quorum_id = answered.iter().find(|(_, health)| in_quorum(health));
-    let in_quorum_id = in_quorum_id.map(|(id, _)| *id);
+    let in_quorum_id = answered
+        .iter()
+        .find(|(_, health)| in_quorum(health))
+        .map(|(id, _)| *id);
     let mut findings: Vec<v1::Finding> = Vec::new();
     let mut positions = HashMap::new();
     for (id, health) in answered {

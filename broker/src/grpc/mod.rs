@@ -46,10 +46,13 @@ impl Service {
     /// Returns the principal that the listener has authenticated, or the anonymous one: clients do
     /// not authenticate yet.
     fn principal<T>(&self, request: &tonic::Request<T>) -> Principal {
-        let known = request.extensions().get::<Principal>().cloned();
-        known.unwrap_or_else(|| {
-            let is_direct = request.metadata().contains_key(DIRECT_HEADER);
-            Principal::anonymous().with_direct(is_direct)
-        })
+        request
+            .extensions()
+            .get::<Principal>()
+            .cloned()
+            .unwrap_or_else(|| {
+                let is_direct = request.metadata().contains_key(DIRECT_HEADER);
+                Principal::anonymous().with_direct(is_direct)
+            })
     }
 }

@@ -43,8 +43,8 @@ pub(super) fn by_topic(broker: &Broker, partitions: &[PartitionKey]) -> Vec<v1::
             topics.entry(topic).or_default().push(key.index as i32);
         }
     }
-    let topics = topics.into_iter();
     topics
+        .into_iter()
         .map(|(topic, partitions)| v1::TopicPartitions { topic, partitions })
         .collect()
 }

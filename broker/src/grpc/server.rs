@@ -46,11 +46,12 @@ pub(crate) async fn serve(
 ) {
     let limits = &settings.limits;
     // The window limits what a client can send before the in-flight memory budget applies.
-    let window = u32::try_from(settings.memory.produce_bytes / 4).unwrap_or(u32::MAX);
-    let window = window.clamp(
-        HTTP2_CONNECTION_WINDOW_BYTES_MIN,
-        HTTP2_CONNECTION_WINDOW_BYTES,
-    );
+    let window = u32::try_from(settings.memory.produce_bytes / 4)
+        .unwrap_or(u32::MAX)
+        .clamp(
+            HTTP2_CONNECTION_WINDOW_BYTES_MIN,
+            HTTP2_CONNECTION_WINDOW_BYTES,
+        );
     let service = Service {
         broker: broker.clone(),
     };

@@ -231,8 +231,12 @@ impl Reader {
         };
         self.next_index += 1;
         // Limit the number of batches too, because tiny ones cost almost no credit.
-        let permit = self.batch_permits.clone().acquire_owned().await;
-        let permit = permit.expect("the semaphore is never closed");
+        let permit = self
+            .batch_permits
+            .clone()
+            .acquire_owned()
+            .await
+            .expect("the semaphore is never closed");
         self.take_credit(slot, bytes, batch.request_seq, permit)?;
         let memory = self.broker.reserve_request(bytes).await;
         let name = (std::mem::take(&mut batch.topic), batch.partition);

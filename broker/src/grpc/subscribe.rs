@@ -99,8 +99,9 @@ impl Subscription {
             .map(|(partition, _)| partition.clone())
             .collect();
         let mut seen = HashSet::new();
-        let duplicates = partitions.iter();
-        let mut duplicates = duplicates.filter(|partition: &&Route| !seen.insert(partition.key()));
+        let mut duplicates = partitions
+            .iter()
+            .filter(|partition: &&Route| !seen.insert(partition.key()));
         if let Some(partition) = duplicates.next() {
             let (topic, partition) = (partition.topic(), partition.key().index);
             let message = format!("partition {partition} of topic {topic} is named twice");

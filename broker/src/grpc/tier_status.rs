@@ -129,8 +129,11 @@ impl Service {
 /// Sums the counts. State and times come from the less healthy broker.
 fn merge(first: v1::TierInfo, second: v1::TierInfo) -> v1::TierInfo {
     let last_success_time_ms = first.last_success_time_ms.max(second.last_success_time_ms);
-    let stopped = [&first.uploads_stopped, &second.uploads_stopped].map(String::as_str);
-    let stopped: Vec<_> = stopped.into_iter().filter(|it| !it.is_empty()).collect();
+    let stopped: Vec<_> = [&first.uploads_stopped, &second.uploads_stopped]
+        .map(String::as_str)
+        .into_iter()
+        .filter(|it| !it.is_empty())
+        .collect();
     let uploads_stopped = stopped.join("; ");
     let upload_backlog_bytes = first.upload_backlog_bytes + second.upload_backlog_bytes;
     let garbage_objects = first.garbage_objects + second.garbage_objects;

@@ -101,8 +101,8 @@ impl TopicService for Service {
             page_size,
             page_token,
         } = request.into_inner();
-        let size = convert::size("page_size", page_size, LIST_PAGE_SIZE_MAX)?;
-        let size = size.min(LIST_PAGE_SIZE_MAX);
+        let size =
+            convert::size("page_size", page_size, LIST_PAGE_SIZE_MAX)?.min(LIST_PAGE_SIZE_MAX);
         check_page_token(&page_token)?;
         let mut topics = self
             .broker
@@ -383,8 +383,7 @@ fn parse_config(wire: v1::TopicConfig) -> Result<TopicConfig, BrokerError> {
         // In the API's enums, 0 means unspecified.
         let is_specified = |number: &i64| *number != 0 || !matches!(setting.form, Form::Choice(_));
         if let Some(number) = wire.get(setting).filter(is_specified) {
-            let set = config.set(setting, number);
-            set.map_err(|error| {
+            config.set(setting, number).map_err(|error| {
                 let message = format!("{number} is out of range; {}", error.allowed);
                 BrokerError::invalid(setting.path, message)
             })?;

@@ -73,8 +73,11 @@ pub(crate) struct Origin {
 
 impl Origin {
     pub(super) fn of<T>(request: &tonic::Request<T>) -> Origin {
-        let known = request.extensions().get::<Origin>().cloned();
-        known.unwrap_or_default()
+        request
+            .extensions()
+            .get::<Origin>()
+            .cloned()
+            .unwrap_or_default()
     }
 }
 

@@ -110,8 +110,8 @@ async fn single_request<M: Message + Default>(
     let message = messages
         .message()
         .await
-        .map_err(status::from_decode_error)?;
-    let message = message.ok_or_else(|| Status::internal("the call has no request"))?;
+        .map_err(status::from_decode_error)?
+        .ok_or_else(|| Status::internal("the call has no request"))?;
     Ok(Request::from_parts(metadata, extensions, message))
 }
 

@@ -63,10 +63,11 @@ fn allowed(
             administer | CREATE | ALTER | ALTER_CONFIGS,
         ),
     ];
-    let allowed = operations
+    operations
         .into_iter()
-        .filter(|(action, _)| caller.broker.allows(&caller.principal, *action, resource));
-    allowed.map(|(_, bits)| bits).sum()
+        .filter(|(action, _)| caller.broker.allows(&caller.principal, *action, resource))
+        .map(|(_, bits)| bits)
+        .sum()
 }
 
 pub(super) fn describe() -> DescribeAclsResponse {

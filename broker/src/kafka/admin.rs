@@ -85,8 +85,8 @@ fn similar_names(caller: &Caller) -> HashMap<String, TopicName> {
     let kafka_name = image
         .topics()
         .map(|it| (names::to_kafka(caller, &it.name), &it.name));
-    let ambiguous = kafka_name.filter(|(kafka_name, _)| kafka_name.contains(['.', '_']));
-    ambiguous
+    kafka_name
+        .filter(|(kafka_name, _)| kafka_name.contains(['.', '_']))
         .map(|(kafka_name, name)| (kafka_name.replace('.', "_"), name.clone()))
         .collect()
 }
@@ -129,8 +129,10 @@ async fn create_one(
     validate_only: bool,
 ) -> Result<Topic, BrokerError> {
     let name = new_name(caller, &requested.name, similar)?.to_string();
-    let configs = requested.configs.iter();
-    let configs = configs.map(|config| (&*config.name, config.value.as_deref()));
+    let configs = requested
+        .configs
+        .iter()
+        .map(|config| (&*config.name, config.value.as_deref()));
     let mut plan = TopicPlan {
         name,
         partitions: None,
@@ -215,6 +217,8 @@ async fn add_partitions(
         _ => None,
     };
     let (principal, name) = (&caller.principal, topic.name.as_str());
-    let grown = broker.add_partitions(principal, name, count, assignments, validate_only);
-    grown.await.map(drop)
+    broker
+        .add_partitions(principal, name, count, assignments, validate_only)
+        .await
+        .map(drop)
 }

@@ -41,8 +41,10 @@ pub(super) async fn alter_incrementally(
 ) -> IncrementalAlterConfigsResponse {
     let mut alterations = Vec::new();
     for resource in &request.resources {
-        let configs = resource.configs.iter();
-        let configs = configs.map(|it| (&*it.name, it.config_operation, it.value.as_deref()));
+        let configs = resource
+            .configs
+            .iter()
+            .map(|it| (&*it.name, it.config_operation, it.value.as_deref()));
         alterations.push(Alteration {
             resource_type: resource.resource_type,
             name: &resource.resource_name,
@@ -70,8 +72,10 @@ pub(super) async fn alter_incrementally(
 pub(super) async fn replace(caller: &Caller, request: AlterConfigsRequest) -> AlterConfigsResponse {
     let mut alterations = Vec::new();
     for resource in &request.resources {
-        let configs = resource.configs.iter();
-        let configs = configs.map(|it| (&*it.name, SET, it.value.as_deref()));
+        let configs = resource
+            .configs
+            .iter()
+            .map(|it| (&*it.name, SET, it.value.as_deref()));
         alterations.push(Alteration {
             resource_type: resource.resource_type,
             name: &resource.resource_name,

@@ -35,8 +35,11 @@ pub(super) fn of_new_partitions(
     if caller.is_proxied() && !lists.is_empty() && lists.iter().all(|ids| *ids == whole_cluster) {
         return Ok(None);
     }
-    let all = lists.iter().map(|ids| replicas(ids));
-    all.collect::<Result<_, _>>().map(Some)
+    lists
+        .iter()
+        .map(|ids| replicas(ids))
+        .collect::<Result<_, _>>()
+        .map(Some)
 }
 
 /// Returns a new topic's replica lists in partition order.

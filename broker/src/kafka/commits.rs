@@ -66,15 +66,19 @@ pub(super) async fn commit(
         store(caller, version, &request, offsets).await
     };
     let mut codes = checked.codes(caller, results);
-    let topics = request.topics.into_iter();
-    let topics = topics
+    let topics = request
+        .topics
+        .into_iter()
         .filter(|requested| !requested.partitions.is_empty())
         .map(|requested| {
-            let partitions = requested.partitions.iter();
-            let partitions = partitions.map(|partition| OffsetCommitResponsePartition {
-                partition_index: partition.partition_index,
-                error_code: codes.next().unwrap_or_default(),
-            });
+            let partitions =
+                requested
+                    .partitions
+                    .iter()
+                    .map(|partition| OffsetCommitResponsePartition {
+                        partition_index: partition.partition_index,
+                        error_code: codes.next().unwrap_or_default(),
+                    });
             OffsetCommitResponseTopic {
                 partitions: partitions.collect(),
                 name: requested.name,
@@ -166,8 +170,9 @@ impl<T> CheckedPartitions<T> {
             Err(code) => (Vec::new(), code),
         };
         let mut results = results.into_iter();
-        let codes = self.codes.into_iter();
-        codes.map(move |code| code.or_else(|| results.next()).unwrap_or(request_code))
+        self.codes
+            .into_iter()
+            .map(move |code| code.or_else(|| results.next()).unwrap_or(request_code))
     }
 }
 
@@ -205,15 +210,19 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
             };
         }
     };
-    let topics = request.topics.into_iter();
-    let topics = topics
+    let topics = request
+        .topics
+        .into_iter()
         .filter(|requested| !requested.partitions.is_empty())
         .map(|requested| {
-            let partitions = requested.partitions.iter();
-            let partitions = partitions.map(|partition| OffsetDeleteResponsePartition {
-                partition_index: partition.partition_index,
-                error_code: codes.next().unwrap_or_default(),
-            });
+            let partitions =
+                requested
+                    .partitions
+                    .iter()
+                    .map(|partition| OffsetDeleteResponsePartition {
+                        partition_index: partition.partition_index,
+                        error_code: codes.next().unwrap_or_default(),
+                    });
             OffsetDeleteResponseTopic {
                 partitions: partitions.collect(),
                 name: requested.name,
@@ -242,22 +251,27 @@ pub(super) async fn fetch(
         };
     }
     let topics = request.topics.map(|topics| {
-        let topics = topics.into_iter().map(|topic| OffsetFetchRequestTopics {
-            name: topic.name,
-            partition_indexes: topic.partition_indexes,
-        });
-        topics.collect()
+        topics
+            .into_iter()
+            .map(|topic| OffsetFetchRequestTopics {
+                name: topic.name,
+                partition_indexes: topic.partition_indexes,
+            })
+            .collect()
     });
     let progress = fetch_group(caller, version, request.group_id, topics).await;
     let topics = progress.topics.into_iter().map(|topic| {
-        let partitions = topic.partitions.into_iter();
-        let partitions = partitions.map(|partition| OffsetFetchResponsePartition {
-            partition_index: partition.partition_index,
-            committed_offset: partition.committed_offset,
-            committed_leader_epoch: partition.committed_leader_epoch,
-            metadata: partition.metadata,
-            error_code: partition.error_code,
-        });
+        let partitions =
+            topic
+                .partitions
+                .into_iter()
+                .map(|partition| OffsetFetchResponsePartition {
+                    partition_index: partition.partition_index,
+                    committed_offset: partition.committed_offset,
+                    committed_leader_epoch: partition.committed_leader_epoch,
+                    metadata: partition.metadata,
+                    error_code: partition.error_code,
+                });
         OffsetFetchResponseTopic {
             name: topic.name,
             partitions: partitions.collect(),
@@ -288,11 +302,15 @@ async fn fetch_group(
         partition_key(caller, &image, Action::Describe, &topic.name, index).ok()
     };
     let requested = topics.as_ref().map(|topics| {
-        let keys = topics.iter().flat_map(|topic| {
-            let indexes = topic.partition_indexes.iter();
-            indexes.filter_map(|index| key(topic, *index))
-        });
-        keys.collect()
+        topics
+            .iter()
+            .flat_map(|topic| {
+                topic
+                    .partition_indexes
+                    .iter()
+                    .filter_map(|index| key(topic, *index))
+            })
+            .collect()
     });
     let committed_offsets = async {
         let group = caller.group(&group_id)?;
@@ -350,8 +368,8 @@ async fn fetch_group(
                     topics.entry(name).or_default().push(entry);
                 }
             }
-            let topics = topics.into_iter();
             topics
+                .into_iter()
                 .map(|(name, partitions)| OffsetFetchResponseTopics {
                     name: name.into(),
                     partitions,

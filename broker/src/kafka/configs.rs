@@ -135,8 +135,12 @@ fn entries(
         ConfigResource::ClusterDefault => broker::of_cluster(caller),
         ConfigResource::Logger | ConfigResource::Unconfigurable => Vec::new(),
     };
-    let keys = resource.configuration_keys.iter().flatten();
-    let keys: BTreeSet<&str> = keys.map(|key| &**key).collect();
+    let keys: BTreeSet<&str> = resource
+        .configuration_keys
+        .iter()
+        .flatten()
+        .map(|key| &**key)
+        .collect();
     if !keys.is_empty() {
         configs.retain(|config| keys.contains(&*config.name));
         configs.shrink_to_fit();

@@ -272,8 +272,9 @@ async fn send(
             Reply::Respond(response) => {
                 let HeldResponse { response, memory } = *response;
                 let mut parts: SegmentedBuf<Bytes> = response.write(&header)?.into_iter().collect();
-                let written = timeout(KAFKA_IDLE_MAX, write.write_all_buf(&mut parts)).await;
-                written.map_err(|_| ConnectionError::Unread(KAFKA_IDLE_MAX))??;
+                timeout(KAFKA_IDLE_MAX, write.write_all_buf(&mut parts))
+                    .await
+                    .map_err(|_| ConnectionError::Unread(KAFKA_IDLE_MAX))??;
                 drop(memory);
             }
             Reply::NoResponse => {}

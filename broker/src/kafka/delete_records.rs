@@ -71,6 +71,8 @@ async fn delete_one(
     if before.is_none() && offset != HIGH_WATERMARK {
         return Err(ErrorCode::OffsetOutOfRange.into());
     }
-    let deleted = broker.delete_records(principal, topic.name.as_str(), partition, before);
-    deleted.await.map_err(code)
+    broker
+        .delete_records(principal, topic.name.as_str(), partition, before)
+        .await
+        .map_err(code)
 }

@@ -18,21 +18,30 @@ use crate::error::BrokerError;
 type Entry = (Option<Str>, Uuid);
 
 pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> DeleteTopicsResponse {
-    let by_name = request.topic_names.into_iter();
-    let by_name = by_name.map(|name| (Some(name), Uuid::nil()));
-    let either = request.topics.into_iter();
-    let either = either.map(|DeleteTopicState { name, topic_id }| (name, topic_id));
+    let by_name = request
+        .topic_names
+        .into_iter()
+        .map(|name| (Some(name), Uuid::nil()));
+    let either = request
+        .topics
+        .into_iter()
+        .map(|DeleteTopicState { name, topic_id }| (name, topic_id));
     let entries: Vec<Entry> = either.chain(by_name).collect();
     let repeated = repeated(entries.iter());
-    let ids = entries.iter().filter(|(name, _)| name.is_none());
-    let ids: BTreeSet<Uuid> = ids.map(|(_, id)| *id).collect();
+    let ids: BTreeSet<Uuid> = entries
+        .iter()
+        .filter(|(name, _)| name.is_none())
+        .map(|(_, id)| *id)
+        .collect();
 
     let image = caller.broker.image();
     let names = entries
         .iter()
         .filter(|it| it.1.is_nil() && !repeated.contains(it));
-    let named = names.filter_map(|entry| find(caller, &image, entry).ok());
-    let named: BTreeSet<Uuid> = named.map(|topic| topic.id.0).collect();
+    let named: BTreeSet<Uuid> = names
+        .filter_map(|entry| find(caller, &image, entry).ok())
+        .map(|topic| topic.id.0)
+        .collect();
     let mut handled = BTreeSet::new();
     let mut responses = Vec::new();
     for entry in &entries {
@@ -84,8 +93,8 @@ fn find<'a>(caller: &Caller, image: &'a Image, entry: &Entry) -> Result<&'a Topi
 
 async fn delete_one(caller: &Caller, topic: &Topic, entry: &Entry) -> Result<(), Failure> {
     let (broker, id) = (&caller.broker, topic.id.to_string());
-    let deleted = broker.delete_topic(&caller.principal, topic.name.as_str(), &id);
-    deleted
+    broker
+        .delete_topic(&caller.principal, topic.name.as_str(), &id)
         .await
         .map_err(|error| entry_failure(caller, entry, &error))
 }

@@ -80,11 +80,10 @@ async fn results(
         );
     }
     let valid_keys: Vec<_> = keys.iter().flatten().copied().collect();
-    let elections = caller
+    let mut elections = caller
         .broker
         .elect_leaders(&caller.principal, kind, &valid_keys)
-        .await;
-    let mut elections = elections
+        .await
         .map_err(|error| to_failure(caller, &error))?
         .into_iter();
     let result = |key: Result<_, Failure>| match key {

@@ -110,11 +110,13 @@ fn rejected(request: FetchRequest, code: ErrorCode) -> FetchResponse {
         records: Some(Bytes::new()),
         ..Default::default()
     };
-    let topics = request.topics.into_iter();
-    let topics = topics.map(|topic| FetchableTopicResponse {
-        topic: topic.topic,
-        partitions: topic.partitions.into_iter().map(partition).collect(),
-    });
+    let topics = request
+        .topics
+        .into_iter()
+        .map(|topic| FetchableTopicResponse {
+            topic: topic.topic,
+            partitions: topic.partitions.into_iter().map(partition).collect(),
+        });
     FetchResponse {
         error_code: code.into(),
         responses: topics.collect(),

@@ -28,20 +28,22 @@ impl Caller {
 
 /// The id may be empty: librdkafka forgets it when its session expires, and still commits under its last generation.
 pub(super) fn member_id(id: &str) -> MemberId {
-    let id = MemberId::new(id).or_else(|_| MemberId::new(UNKNOWN));
-    id.expect("the replacement is valid")
+    MemberId::new(id)
+        .or_else(|_| MemberId::new(UNKNOWN))
+        .expect("the replacement is valid")
 }
 
 /// Parses the instance id with which a member joins.
 pub(super) fn new_instance_id(id: &str) -> Result<InstanceId, BrokerError> {
-    let id = InstanceId::new(if id.is_empty() { EMPTY } else { id });
-    id.map_err(|error| BrokerError::invalid("group_instance_id", error.to_string()))
+    InstanceId::new(if id.is_empty() { EMPTY } else { id })
+        .map_err(|error| BrokerError::invalid("group_instance_id", error.to_string()))
 }
 
 /// Parses the instance id in any other request.
 pub(super) fn instance_id(id: &str) -> InstanceId {
-    let id = new_instance_id(id).or_else(|_| new_instance_id(UNKNOWN));
-    id.expect("the replacement is valid")
+    new_instance_id(id)
+        .or_else(|_| new_instance_id(UNKNOWN))
+        .expect("the replacement is valid")
 }
 
 /// Returns the instance id as the member sent it.

@@ -58,11 +58,11 @@ fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCod
         Some(group) => broker.coordinator_of(&group),
         None => Some(broker.id()),
     };
-    let found = id.and_then(|id| Some((id.0 as i32, caller.address_of(&image, id)?)));
-    found.ok_or((
-        ErrorCode::CoordinatorNotAvailable,
-        "the group currently has no coordinator",
-    ))
+    id.and_then(|id| Some((id.0 as i32, caller.address_of(&image, id)?)))
+        .ok_or((
+            ErrorCode::CoordinatorNotAvailable,
+            "the group currently has no coordinator",
+        ))
 }
 
 /// Finds coordinators. Transactions are rejected here, because every client then fails immediately.

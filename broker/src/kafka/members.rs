@@ -88,11 +88,14 @@ fn read_join(
         Some(id) if request.member_id.is_empty() => Some(new_instance_id(id)?),
         id => id.map(instance_id),
     };
-    let protocols = request.protocols.into_iter().map(|protocol| Protocol {
-        name: protocol.name.to_string(),
-        metadata: protocol.metadata,
-    });
-    let protocols: Vec<Protocol> = protocols.collect();
+    let protocols: Vec<Protocol> = request
+        .protocols
+        .into_iter()
+        .map(|protocol| Protocol {
+            name: protocol.name.to_string(),
+            metadata: protocol.metadata,
+        })
+        .collect();
     let is_consumer = &*request.protocol_type == CONSUMER;
     Ok(Join {
         member: match &*request.member_id {
@@ -214,18 +217,22 @@ fn partitions(caller: &Caller, image: &Image, assignment: &bytes::Bytes) -> Vec<
     let topics = parsed
         .map(|parsed| parsed.assigned_partitions)
         .unwrap_or_default();
-    let keys = topics.iter().flat_map(|assigned| {
-        let topic = names::topic(caller, image, Action::Consume, &assigned.topic).ok();
-        let keys = topic.map(|topic| {
-            let indexes = assigned
-                .partitions
-                .iter()
-                .filter_map(|index| u32::try_from(*index).ok());
-            indexes.map(|index| topic.id.partition(PartitionIdx(index)))
-        });
-        keys.into_iter().flatten()
-    });
-    keys.collect()
+    topics
+        .iter()
+        .flat_map(|assigned| {
+            let topic = names::topic(caller, image, Action::Consume, &assigned.topic).ok();
+            topic
+                .map(|topic| {
+                    assigned
+                        .partitions
+                        .iter()
+                        .filter_map(|index| u32::try_from(*index).ok())
+                        .map(|index| topic.id.partition(PartitionIdx(index)))
+                })
+                .into_iter()
+                .flatten()
+        })
+        .collect()
 }
 
 /// Processes a member's heartbeat.
@@ -284,12 +291,14 @@ pub(super) async fn leave(
             .err()
             .map_or(0, |rejection| coordinator_code(caller, &rejection.into()))
     };
-    let members = members.into_iter().zip(results);
-    let mut members = members.map(|(member, result)| MemberResponse {
-        member_id: member.member_id,
-        group_instance_id: member.group_instance_id,
-        error_code: code(result),
-    });
+    let mut members = members
+        .into_iter()
+        .zip(results)
+        .map(|(member, result)| MemberResponse {
+            member_id: member.member_id,
+            group_instance_id: member.group_instance_id,
+            error_code: code(result),
+        });
     if version >= MULTI_LEAVE_SINCE {
         LeaveGroupResponse {
             members: members.collect(),

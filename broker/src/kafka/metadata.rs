@@ -82,14 +82,16 @@ impl Caller {
         }
         let image = self.broker.image();
         let own_id = self.broker.id();
-        let all = image.brokers().filter_map(|broker| {
-            Some(DescribeClusterBroker {
-                rack: (!broker.rack.is_empty()).then(|| broker.rack.clone().into()),
-                is_fenced: broker.fenced && broker.id != own_id,
-                ..entry(broker.id.0 as i32, self.address_of(&image, broker.id)?)
+        image
+            .brokers()
+            .filter_map(|broker| {
+                Some(DescribeClusterBroker {
+                    rack: (!broker.rack.is_empty()).then(|| broker.rack.clone().into()),
+                    is_fenced: broker.fenced && broker.id != own_id,
+                    ..entry(broker.id.0 as i32, self.address_of(&image, broker.id)?)
+                })
             })
-        });
-        all.filter(|broker| include_fenced || !broker.is_fenced)
+            .filter(|broker| include_fenced || !broker.is_fenced)
             .collect()
     }
 
@@ -231,8 +233,10 @@ async fn auto_create(caller: &Caller, name: &str) -> Result<Topic, BrokerError> 
         assignments: Vec::new(),
         config: Default::default(),
     };
-    let created = broker.create_topic(principal, plan, false).await;
-    created.or_else(|error| broker.get_topic(principal, &name).map_err(|_| error))
+    broker
+        .create_topic(principal, plan, false)
+        .await
+        .or_else(|error| broker.get_topic(principal, &name).map_err(|_| error))
 }
 
 fn describe_topic(caller: &Caller, topic: &Topic, name: Str) -> MetadataResponseTopic {
@@ -259,8 +263,12 @@ fn describe_partition(
     partition_index: i32,
 ) -> MetadataResponsePartition {
     let replicas_where = |is_listed: &dyn Fn(&BrokerId) -> bool| {
-        let listed = partition.replicas.iter().filter(|id| is_listed(id));
-        listed.map(|id| id.0 as i32).collect()
+        partition
+            .replicas
+            .iter()
+            .filter(|id| is_listed(id))
+            .map(|id| id.0 as i32)
+            .collect()
     };
     let is_down = |id: &BrokerId| image.broker(*id).is_none_or(|broker| broker.fenced);
     // A partition without a leader has no epoch either.

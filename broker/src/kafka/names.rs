@@ -47,10 +47,11 @@ pub(super) fn from_kafka(
 ) -> Result<TopicName, BrokerError> {
     let default = &caller.settings.default_namespace;
     let parse = |namespace: &str, name: &str| {
-        let parsed = TopicName::parse(&format!("{namespace}/{name}"), default);
-        parsed.map_err(|source| BrokerError::Name {
-            field: "topic",
-            source,
+        TopicName::parse(&format!("{namespace}/{name}"), default).map_err(|source| {
+            BrokerError::Name {
+                field: "topic",
+                source,
+            }
         })
     };
     let bare = parse(default, name)?;
@@ -76,8 +77,9 @@ pub(super) fn partition(topic: Option<&Topic>, index: i32) -> Result<PartitionKe
     };
     let topic = topic.ok_or_else(|| unknown("the topic does not exist"))?;
     let index = u32::try_from(index).ok();
-    let index = index.filter(|index| (*index as usize) < topic.partitions.len());
-    let index = index.ok_or_else(|| unknown("the topic has no such partition"))?;
+    let index = index
+        .filter(|index| (*index as usize) < topic.partitions.len())
+        .ok_or_else(|| unknown("the topic has no such partition"))?;
     Ok(topic.id.partition(PartitionIdx(index)))
 }
 
@@ -89,16 +91,17 @@ pub(super) fn topic_by_id<'a>(
 ) -> Result<&'a Topic, BrokerError> {
     let found = image.topic_by_id(TopicId(id));
     // The groups topic has an id too, but is hidden from clients.
-    let found = found.filter(|topic| image.topic(&topic.name).is_some());
-    let found = found.filter(|topic| {
-        caller
-            .broker
-            .may_describe(&caller.principal, Resource::Topic(&topic.name))
-    });
-    found.ok_or_else(|| BrokerError::TopicNotFound {
-        topic: format!("with id {id}"),
-        nearest: Vec::new(),
-    })
+    found
+        .filter(|topic| image.topic(&topic.name).is_some())
+        .filter(|topic| {
+            caller
+                .broker
+                .may_describe(&caller.principal, Resource::Topic(&topic.name))
+        })
+        .ok_or_else(|| BrokerError::TopicNotFound {
+            topic: format!("with id {id}"),
+            nearest: Vec::new(),
+        })
 }
 
 /// Looks up a topic by its Kafka name and authorises `action` on it.

@@ -41,8 +41,10 @@ pub(super) async fn list(
 ) -> ListOffsetsResponse {
     let image = caller.broker.image();
     let repeated = repeated(request.topics.iter().flat_map(|topic| {
-        let partitions = topic.partitions.iter();
-        partitions.map(|partition| (topic.name.clone(), partition.partition_index))
+        topic
+            .partitions
+            .iter()
+            .map(|partition| (topic.name.clone(), partition.partition_index))
     }));
     let mut topics = Vec::new();
     let mut seen = BTreeSet::new();
@@ -60,10 +62,9 @@ pub(super) async fn list(
                 timestamp if !is_in_version(timestamp, version) => {
                     Err(ErrorCode::UnsupportedVersion.into())
                 }
-                _ => {
-                    let found = find(caller, &image, &topic.name, requested).await;
-                    found.map_err(|error| to_failure_or_unknown_topic(caller, &error).0)
-                }
+                _ => find(caller, &image, &topic.name, requested)
+                    .await
+                    .map_err(|error| to_failure_or_unknown_topic(caller, &error).0),
             };
             found.unwrap_or_else(|error_code| ListOffsetsPartitionResponse {
                 partition_index: requested.partition_index,

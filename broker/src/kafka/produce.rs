@@ -196,13 +196,15 @@ async fn await_outcome(
         Ok(pending) => pending,
         Err(error) => return rejected(error),
     };
-    let outcome = pending.outcome.await;
-    let outcome = outcome.unwrap_or(Err(Rejection::OutcomeUnknown));
-    let outcome = outcome.map_err(|rejection| BrokerError::Rejected {
-        topic: pending.partition.topic().to_string(),
-        partition: pending.partition.key().index,
-        rejection,
-    });
+    let outcome = pending
+        .outcome
+        .await
+        .unwrap_or(Err(Rejection::OutcomeUnknown))
+        .map_err(|rejection| BrokerError::Rejected {
+            topic: pending.partition.topic().to_string(),
+            partition: pending.partition.key().index,
+            rejection,
+        });
     broker.observe_produce(pending.records, pending.bytes, outcome.as_ref().err());
     match outcome {
         Ok(Outcome::Appended { appended, .. }) => PartitionProduceResponse {

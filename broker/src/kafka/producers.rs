@@ -19,8 +19,8 @@ pub(super) async fn describe(
     let image = caller.broker.image();
     let (mut topics, mut described) = (Vec::new(), 0);
     for entry in request.topics {
-        let topic = names::topic(caller, &image, Action::Consume, &entry.name);
-        let topic = topic.map_err(|error| to_failure(caller, &error));
+        let topic = names::topic(caller, &image, Action::Consume, &entry.name)
+            .map_err(|error| to_failure(caller, &error));
         let mut partitions = Vec::new();
         for partition_index in entry.partition_indexes {
             let key = topic.clone().and_then(|topic| {

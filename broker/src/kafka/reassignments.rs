@@ -69,11 +69,10 @@ async fn results(
         entries.extend(entry.partitions.iter().map(parse));
     }
     let moves: Vec<_> = entries.iter().flatten().cloned().collect();
-    let results = caller
+    let mut results = caller
         .broker
         .reassign_partitions(&caller.principal, &moves)
-        .await;
-    let mut results = results
+        .await
         .map_err(|error| to_failure(caller, &error))?
         .into_iter();
     let result = |entry: Result<_, Failure>| match entry.map(|_| results.next()) {

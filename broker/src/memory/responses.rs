@@ -78,8 +78,11 @@ impl ResponseBudget {
 impl ResponseMemory {
     /// Returns the reserved bytes.
     pub fn bytes(&self) -> usize {
-        let permits = self.hot.iter().chain(&self.cold);
-        permits.map(OwnedSemaphorePermit::num_permits).sum()
+        self.hot
+            .iter()
+            .chain(&self.cold)
+            .map(OwnedSemaphorePermit::num_permits)
+            .sum()
     }
 
     /// Releases everything above `bytes`.

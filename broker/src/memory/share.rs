@@ -13,8 +13,9 @@ pub(super) struct Share {
 
 impl Share {
     pub(super) fn new(bytes: u64) -> Share {
-        let bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
-        let bytes = bytes.min(Semaphore::MAX_PERMITS);
+        let bytes = usize::try_from(bytes)
+            .unwrap_or(usize::MAX)
+            .min(Semaphore::MAX_PERMITS);
         Share {
             bytes,
             available: Arc::new(Semaphore::new(bytes)),
@@ -32,8 +33,11 @@ impl Share {
     /// Waits for `bytes` of memory. A request for more than the whole share gets all of it.
     pub(super) async fn take(&self, bytes: usize) -> OwnedSemaphorePermit {
         let permits = u32::try_from(bytes.min(self.bytes)).unwrap_or(u32::MAX);
-        let taken = self.available.clone().acquire_many_owned(permits).await;
-        taken.expect("a share is never closed")
+        self.available
+            .clone()
+            .acquire_many_owned(permits)
+            .await
+            .expect("a share is never closed")
     }
 
     pub(super) fn try_take(&self, bytes: usize) -> Option<OwnedSemaphorePermit> {

@@ -116,8 +116,8 @@ impl Changes {
         let already_deleted: BTreeSet<TopicId> =
             before.deleted_topics().map(|(id, _)| id).collect();
         let is_deleted = |id| self.deleted.iter().any(|(deleted, _)| *deleted == id);
-        let unconfirmed = after.deleted_topics();
-        unconfirmed
+        after
+            .deleted_topics()
             .filter(|(id, marker)| marker.brokers.contains(own_id) && !already_deleted.contains(id))
             .map(|(id, _)| id)
             .filter(|id| !is_deleted(*id))

@@ -69,8 +69,8 @@ impl Driver {
             // All queued commands form one group, which shares the syncs.
             let mut group = Vec::new();
             let mut stop = None;
-            let rest = std::iter::from_fn(|| mailbox.try_recv().ok());
-            let rest = rest.take(METADATA_COMMANDS_PER_GROUP_MAX - 1);
+            let rest = std::iter::from_fn(|| mailbox.try_recv().ok())
+                .take(METADATA_COMMANDS_PER_GROUP_MAX - 1);
             for proposal in first.into_iter().chain(rest) {
                 match proposal {
                     Proposal::Command { command, reply } => group.push((*command, reply)),

@@ -300,8 +300,10 @@ impl MetadataHandle {
     /// Returns a message if this broker has been permanently removed from the cluster.
     pub fn retired(&self) -> Option<String> {
         let own_id = self.own_id;
-        let is_retired = self.image().broker(own_id).is_none();
-        is_retired.then(|| format!("broker {own_id} was decommissioned"))
+        self.image()
+            .broker(own_id)
+            .is_none()
+            .then(|| format!("broker {own_id} was decommissioned"))
     }
 
     /// Proposes a command. On success it is durable and in the image.

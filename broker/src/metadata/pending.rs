@@ -69,18 +69,17 @@ impl PendingCommands {
         self.commands.retain(|_, pending_command| {
             pending_command.state != State::Idle || !pending_command.reply.is_closed()
         });
-        let idle = self
-            .commands
+        self.commands
             .iter_mut()
-            .filter(|(_, pending_command)| pending_command.state == State::Idle);
-        idle.map(|(&ticket, pending_command)| {
-            pending_command.state = State::Proposed;
-            Input::Propose {
-                ticket,
-                command: pending_command.command.clone(),
-            }
-        })
-        .collect()
+            .filter(|(_, pending_command)| pending_command.state == State::Idle)
+            .map(|(&ticket, pending_command)| {
+                pending_command.state = State::Proposed;
+                Input::Propose {
+                    ticket,
+                    command: pending_command.command.clone(),
+                }
+            })
+            .collect()
     }
 
     /// Handles a proposal that failed because this broker does not lead. Returns the command to

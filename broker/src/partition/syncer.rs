@@ -214,15 +214,16 @@ impl Syncer {
         };
         self.last_checkpoint = Instant::now();
         let env = self.env.clone();
-        let spawned = thread::Builder::new()
+        thread::Builder::new()
             .name(format!("checkpoint-{}", self.index))
             .spawn(move || {
                 let _guard = FailsOnPanic(env.storage.clone());
                 if let Err(error) = run_checkpoint(&env, checkpoint) {
                     env.storage.fail(&error);
                 }
-            });
-        spawned.map(drop).map_err(|_| LogError::Failed)
+            })
+            .map(drop)
+            .map_err(|_| LogError::Failed)
     }
 
     /// Syncs every job and the previous round's marks in parallel, because a disk merges concurrent
@@ -264,8 +265,10 @@ fn run_all(jobs: &[&SyncJob]) -> Result<(), LogError> {
 /// Runs a checkpoint. A few segments are synced sequentially: nothing waits for them, and the disk
 /// can interleave the journal syncs that producers do wait for.
 fn run_checkpoint(env: &ShardEnv, checkpoint: Checkpoint) -> Result<(), LogError> {
-    let parts = checkpoint.segments().div_ceil(CHECKPOINT_SYNCS_PER_THREAD);
-    let parts = parts.min(SYNC_THREADS_PER_ROUND_MAX);
+    let parts = checkpoint
+        .segments()
+        .div_ceil(CHECKPOINT_SYNCS_PER_THREAD)
+        .min(SYNC_THREADS_PER_ROUND_MAX);
     thread::scope(|scope| {
         let checkpoint = &checkpoint;
         let threads: Vec<_> = (0..parts)

@@ -91,8 +91,9 @@ mod tests {
     }
 
     fn cached_len(cache: &TailCache, name: TailRead, bytes_max: usize) -> Option<usize> {
-        let held = cache.get(name, bytes_max, || None);
-        held.map(|slice| slice.bytes.len())
+        cache
+            .get(name, bytes_max, || None)
+            .map(|slice| slice.bytes.len())
     }
 
     #[test]

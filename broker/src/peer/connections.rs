@@ -146,8 +146,11 @@ impl Peers {
         let response = timeout(
             PEER_IDENTIFY_TIMEOUT,
             client.get_broker(GetBrokerRequest {}),
-        );
-        let response = response.await.ok()?.ok()?.into_inner();
+        )
+        .await
+        .ok()?
+        .ok()?
+        .into_inner();
         let cluster = ClusterId(response.cluster_id.parse().ok()?);
         Some((cluster, response.broker_id.map(|id| BrokerId(id as u32))))
     }

@@ -33,8 +33,11 @@ impl RemoteBrokers<'_> {
     /// Every registered broker except this one, fenced or not.
     pub(crate) fn other_brokers(self) -> Vec<BrokerId> {
         let (image, own_id) = (self.metadata.image(), self.metadata.own_id());
-        let ids = image.brokers().map(|broker| broker.id);
-        ids.filter(|id| *id != own_id).collect()
+        image
+            .brokers()
+            .map(|broker| broker.id)
+            .filter(|id| *id != own_id)
+            .collect()
     }
 
     /// Sends `message` to the internal listeners of `brokers`. Returns within `timeout`, usually a [`report_timeout`].
@@ -80,9 +83,9 @@ async fn await_response<T>(
 ) -> Result<T, String> {
     let response = response.ok_or("its internal address is not known")?;
     let timed_out = || format!("no response within {} ms", timeout.as_millis());
-    let result = tokio::time::timeout(timeout, response).await;
-    let result = result.map_err(|_| timed_out())?;
-    result
+    tokio::time::timeout(timeout, response)
+        .await
+        .map_err(|_| timed_out())?
         .map(Response::into_inner)
         .map_err(|status| match status.code() {
             Code::Cancelled | Code::DeadlineExceeded => timed_out(),
@@ -93,8 +96,9 @@ async fn await_response<T>(
 
 fn root_cause(status: &Status) -> String {
     let causes = std::iter::successors(std::error::Error::source(status), |it| it.source());
-    let cause = causes.last();
-    cause.map_or_else(|| status.message().to_owned(), ToString::to_string)
+    causes
+        .last()
+        .map_or_else(|| status.message().to_owned(), ToString::to_string)
 }
 
 /// Returns at most half of the caller's timeout, so that an unresponsive broker yields a partial

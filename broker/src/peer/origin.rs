@@ -39,8 +39,11 @@ impl Origin {
 
     /// Returns the origin that the listener attached to an authenticated request.
     pub(crate) fn of<T>(request: &Request<T>) -> Origin {
-        let origin = request.extensions().get().copied();
-        origin.unwrap_or(Origin::UnidentifiedBroker)
+        request
+            .extensions()
+            .get()
+            .copied()
+            .unwrap_or(Origin::UnidentifiedBroker)
     }
 
     /// Accepts a missing id only while the cluster may still have brokers that send none.

@@ -46,8 +46,9 @@ impl PeerService for Peer {
             return Err(rejected(Reason::InvalidField, message));
         }
         let command = Command::SetTopicDefaults(self.settings.topics.for_cluster());
-        let command = EncodedCommand::encode(&command, &metadata.image());
-        let command = command.map_err(|rejected| status(&rejected.into()))?.into();
+        let command = EncodedCommand::encode(&command, &metadata.image())
+            .map_err(|rejected| status(&rejected.into()))?
+            .into();
         Ok(Response::new(v1::GetTopicDefaultsResponse { command }))
     }
 

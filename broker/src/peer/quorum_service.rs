@@ -144,8 +144,7 @@ impl QuorumService for Quorum {
             };
             self.peers
                 .record_address(&metadata.image(), from, &message.address);
-            let delivered = metadata.deliver(from, message.message);
-            delivered.map_err(malformed)?;
+            metadata.deliver(from, message.message).map_err(malformed)?;
         }
         Ok(Response::new(v1::DeliverResponse {}))
     }

@@ -61,8 +61,11 @@ impl ReplicaService for ReplicaServer {
     ) -> Result<Response<v1::ListProducersResponse>, Status> {
         let key = key(request.into_inner().key);
         let key = key.ok_or_else(|| Status::invalid_argument("key: a topic id has 16 bytes"))?;
-        let producers = self.0.active_producers(key).await;
-        let producers = producers.ok_or_else(|| Status::not_found("the replica is not open"))?;
+        let producers = self
+            .0
+            .active_producers(key)
+            .await
+            .ok_or_else(|| Status::not_found("the replica is not open"))?;
         let to_wire = |producer: ActiveProducer| v1::ActiveProducer {
             id: producer.id,
             epoch: producer.epoch.into(),

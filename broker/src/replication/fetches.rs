@@ -39,8 +39,9 @@ impl Fetches {
     /// Returns all leaders that have been followed so far.
     pub(crate) fn leaders(&self) -> Vec<(BrokerId, Arc<FetchQueue>)> {
         let leaders = self.leaders.lock();
-        let all = leaders.iter();
-        all.map(|(leader, queue)| (*leader, queue.clone()))
+        leaders
+            .iter()
+            .map(|(leader, queue)| (*leader, queue.clone()))
             .collect()
     }
 
@@ -219,9 +220,11 @@ mod tests {
     }
 
     fn updates(queue: &FetchQueue) -> Vec<(u32, Fetch, bool)> {
-        let updates = queue.updates(2).now_or_never().unwrap_or_default();
-        let updates = updates.into_iter();
-        updates
+        queue
+            .updates(2)
+            .now_or_never()
+            .unwrap_or_default()
+            .into_iter()
             .map(|update| (update.key.index, update.fetch, update.wants_records))
             .collect()
     }

@@ -105,14 +105,13 @@ fn read_marker(dir: &Path) -> anyhow::Result<Option<UnfinishedRestore>> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         text => text.with_context(|| format!("reading {}", path.display()))?,
     };
-    let read = serde_json::from_slice(&text).with_context(|| {
+    serde_json::from_slice(&text).with_context(|| {
         format!(
             "{} marks an unfinished restore, but cannot be read: remove the directory and start \
              over",
             path.display()
         )
-    });
-    read.map(Some)
+    }).map(Some)
 }
 
 impl UnfinishedRestore {
@@ -175,8 +174,8 @@ pub(super) fn begin(dir: &Path, unfinished: &UnfinishedRestore) -> anyhow::Resul
         OsDisk::open(dir).with_context(|| format!("opening the data directory {dir_display}"))?;
     // Check again under the lock: another process may have started using the directory.
     inspect(dir)?;
-    let marked = write_marker(&disk, unfinished);
-    marked.with_context(|| format!("writing {MARKER} in {dir_display}"))?;
+    write_marker(&disk, unfinished)
+        .with_context(|| format!("writing {MARKER} in {dir_display}"))?;
     for name in CREATED_ENTRIES {
         remove(&dir.join(name)).with_context(|| format!("removing {name} in {dir_display}"))?;
     }

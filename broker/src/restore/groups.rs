@@ -46,10 +46,10 @@ impl RestoredGroups {
                     .extend(offsets.context("reading committed offsets")?);
             }
         }
-        let ends = partition_scans
+        let ends: BTreeMap<PartitionKey, _> = partition_scans
             .iter()
-            .map(|partition_scan| (partition_scan.key, partition_scan.seed.end));
-        let ends: BTreeMap<PartitionKey, _> = ends.collect();
+            .map(|partition_scan| (partition_scan.key, partition_scan.seed.end))
+            .collect();
         for GroupOffsets { key, offsets } in &mut groups.offsets {
             // Drop the offsets of topics that were not restored.
             offsets.retain(|(partition, _)| ends.contains_key(partition));

@@ -34,8 +34,10 @@ pub async fn release(options: ReleaseOptions) -> anyhow::Result<()> {
     } = options;
     let store = open(&from, credentials_dir.as_deref(), Path::new("")).await?;
     let tier = Tier::new(store, cluster, CACHE);
-    let released = tier.release_hold(cluster, holder).await;
-    let released = released.with_context(|| format!("releasing the hold of cluster {holder}"))?;
+    let released = tier
+        .release_hold(cluster, holder)
+        .await
+        .with_context(|| format!("releasing the hold of cluster {holder}"))?;
     if released {
         return Ok(());
     }

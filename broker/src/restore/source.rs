@@ -37,8 +37,9 @@ pub(super) async fn choose(
     requested_cluster: Option<Uuid>,
     resumed_cluster: Option<Uuid>,
 ) -> anyhow::Result<Uuid> {
-    let clusters = bucket::clusters(&**store).await;
-    let clusters = clusters.with_context(|| format!("listing {url}"))?;
+    let clusters = bucket::clusters(&**store)
+        .await
+        .with_context(|| format!("listing {url}"))?;
     ensure!(
         !clusters.is_empty(),
         "there is no cluster in {url}: check --from, which is the old cluster's tier.url with its prefix"
@@ -150,8 +151,7 @@ pub(crate) fn format_timestamp(ms: i64) -> String {
 impl Source {
     /// Reads a cluster's metadata, and fails if there is none.
     pub(super) async fn read(store: &dyn Store, cluster: Uuid) -> anyhow::Result<Source> {
-        let source = Source::find(store, cluster).await?;
-        source.with_context(|| {
+        Source::find(store, cluster).await?.with_context(|| {
             format!("cluster {cluster} no longer has a metadata snapshot or a topic")
         })
     }
@@ -252,11 +252,10 @@ impl Source {
         }
         // A topic's object is written before any snapshot that contains the topic, and is the last
         // to be deleted. A missing object thus means a deleted topic.
-        let deleted = self
+        let deleted: Vec<_> = self
             .image
             .topics()
-            .filter(|topic| !topic_images.iter().any(|(id, _)| *id == topic.id.0));
-        let deleted: Vec<_> = deleted
+            .filter(|topic| !topic_images.iter().any(|(id, _)| *id == topic.id.0))
             .map(|topic| (topic.id, topic.name.to_string()))
             .collect();
         for (id, name) in deleted {
@@ -271,16 +270,18 @@ impl Source {
 
     /// Returns every partition with its topic's name and its last known head.
     pub(super) fn partitions(&self) -> Vec<(String, PartitionKey, CommittedHead)> {
-        let partitions = self.image.topics().flat_map(|topic| {
-            topic.partitions.iter().zip(0..).map(|(partition, index)| {
-                let key = PartitionKey {
-                    topic: topic.id.0,
-                    index,
-                };
-                (topic.name.to_string(), key, partition.tier)
+        self.image
+            .topics()
+            .flat_map(|topic| {
+                topic.partitions.iter().zip(0..).map(|(partition, index)| {
+                    let key = PartitionKey {
+                        topic: topic.id.0,
+                        index,
+                    };
+                    (topic.name.to_string(), key, partition.tier)
+                })
             })
-        });
-        partitions.collect()
+            .collect()
     }
 }
 

@@ -38,8 +38,9 @@ fn error_metadata(error: &BrokerError) -> HashMap<String, String> {
     {
         return remote_details.clone();
     }
-    let remote_details = error.details().into_iter();
-    remote_details
+    error
+        .details()
+        .into_iter()
         .map(|(name, value)| (name.to_owned(), value))
         .collect()
 }

@@ -144,15 +144,15 @@ pub(super) fn open(
     network: Network,
     tier: Option<bool>,
 ) -> anyhow::Result<OpenData> {
-    let opened = open_all(
+    open_all(
         settings,
         metrics,
         directory,
         cluster_membership,
         network,
         tier,
-    );
-    opened.map_err(|error| {
+    )
+    .map_err(|error| {
         let mut causes = error.chain().filter_map(|cause| cause.downcast_ref());
         if causes.any(is_full) {
             error.context(format!(
@@ -179,8 +179,9 @@ fn open_all(
     let Directory {
         disk, mut identity, ..
     } = directory;
-    let space = disk.space();
-    let space = space.with_context(|| format!("measuring the disk of {data_dir}"))?;
+    let space = disk
+        .space()
+        .with_context(|| format!("measuring the disk of {data_dir}"))?;
     let guard_limits = settings.disk_guard.limits(space.total_bytes);
     let mut guard = DiskGuard::open(disk.clone(), guard_limits)?;
     guard.release_reserve_if_low()?;
@@ -255,8 +256,9 @@ fn open_all(
         _ => TopicDisposition::Unknown,
     };
     let (mut trash, _) = Trash::open(log.clone(), disposition)?;
-    let unconfirmed = image.deleted_topics();
-    let unconfirmed = unconfirmed.filter(|(_, marker)| marker.brokers.contains(&broker_id));
+    let unconfirmed = image
+        .deleted_topics()
+        .filter(|(_, marker)| marker.brokers.contains(&broker_id));
     trash.await_confirmation(unconfirmed.map(|(id, _)| id.0));
     for name in quarantined(&*disk)? {
         let remedy =

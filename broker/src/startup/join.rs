@@ -104,8 +104,9 @@ async fn request_join(
     command: &EncodedCommand,
 ) -> anyhow::Result<Option<v1::JoinResponse>> {
     for address in addresses {
-        let channel = peers.channel_to_address(address);
-        let channel = channel.with_context(|| format!("join: {address} is not an address"))?;
+        let channel = peers
+            .channel_to_address(address)
+            .with_context(|| format!("join: {address} is not an address"))?;
         let request = v1::JoinRequest {
             command: command.clone().into(),
         };

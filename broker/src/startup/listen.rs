@@ -68,8 +68,8 @@ pub(super) fn listeners(settings: &Settings, bound: &Addresses) -> Listeners {
         (KAFKA_LISTENER, listen.kafka_advertised.clone().or(kafka)),
         (INTERNAL_LISTENER, bound.internal.map(advertise)),
     ];
-    let known = listeners.into_iter();
-    known
+    listeners
+        .into_iter()
         .filter_map(|(name, address)| Some((name.to_owned(), address?)))
         .collect()
 }

@@ -211,8 +211,10 @@ impl Identified {
                 },
             ),
             Admission::Join(members) => {
-                let peers = base.peers.clone();
-                let peers = peers.context("to join a cluster, set internal.secret_file")?;
+                let peers = base
+                    .peers
+                    .clone()
+                    .context("to join a cluster, set internal.secret_file")?;
                 base.process
                     .set_not_ready("waiting for one of the brokers in the join setting");
                 join::join(&base.settings, &base.listeners, &peers, &members, directory).await?

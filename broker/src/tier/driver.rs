@@ -214,8 +214,10 @@ impl Driver {
             return;
         }
         let handles = if only_woken {
-            let handles = keys.iter().map(|key| self.parts.registry.get(*key));
-            handles.flatten().collect()
+            keys.iter()
+                .map(|key| self.parts.registry.get(*key))
+                .flatten()
+                .collect()
         } else {
             self.parts.registry.handles()
         };
@@ -383,8 +385,9 @@ impl Driver {
         let uploading = self
             .slots
             .iter()
-            .map(|(&key, slot)| (key, slot.partition.uploading()));
-        let uploading = uploading.filter(|(_, segments)| *segments > 0).collect();
+            .map(|(&key, slot)| (key, slot.partition.uploading()))
+            .filter(|(_, segments)| *segments > 0)
+            .collect();
         self.parts.tier.state.set_pending(garbage, uploading);
         let metrics = &self.parts.metrics;
         metrics.tier_backlog_bytes.set(sum.0 as i64);

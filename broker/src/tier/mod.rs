@@ -99,14 +99,16 @@ impl BrokerTier {
             settings: settings.clone(),
         };
         // Treat a hanging store as unavailable.
-        let probed = tokio::time::timeout(TIER_PROBE_TIMEOUT, tier.probe()).await;
-        let probed = probed.unwrap_or_else(|_| {
-            let detail = format!("no response within {} s", TIER_PROBE_TIMEOUT.as_secs());
-            let error = StoreError::new(StoreErrorKind::Unavailable, "probe", &tier.url, detail);
-            tier.state
-                .record_failure(RequestKind::Write, &error, crate::clock::wall_ms());
-            Err(error)
-        });
+        let probed = tokio::time::timeout(TIER_PROBE_TIMEOUT, tier.probe())
+            .await
+            .unwrap_or_else(|_| {
+                let detail = format!("no response within {} s", TIER_PROBE_TIMEOUT.as_secs());
+                let error =
+                    StoreError::new(StoreErrorKind::Unavailable, "probe", &tier.url, detail);
+                tier.state
+                    .record_failure(RequestKind::Write, &error, crate::clock::wall_ms());
+                Err(error)
+            });
         if let Err(error) = probed {
             let error_text = store::with_remedy(&error);
             ensure!(!error.is_permanent() || has_data(data_dir), error_text);

@@ -29,7 +29,8 @@ impl SegmentSource for LocalSegment {
     async fn read(&mut self, from: Offset) -> Result<ReadSlice, LogError> {
         let (view, end) = (self.view.clone(), self.end);
         let read = move || view.read_sealed(from, end, UPLOAD_PIECE_BYTES);
-        let read = tokio::task::spawn_blocking(read).await;
-        read.unwrap_or(Err(LogError::Failed))
+        tokio::task::spawn_blocking(read)
+            .await
+            .unwrap_or(Err(LogError::Failed))
     }
 }

@@ -51,15 +51,16 @@ impl Snapshots {
         self.last_planned_ms = Some(now_ms);
         self.topics.retain(|&id, _| image.topic_by_id(id).is_some());
         let changed = image.topics().filter(|topic| !self.is_uploaded(topic));
-        let topics = changed.map(|topic| {
-            let topic_image = image.with_single_topic(topic.id);
-            let snapshot = Snapshot {
-                revision: topic.revision.0,
-                image: Bytes::from(topic_image.encode()),
-            };
-            (topic.id, snapshot)
-        });
-        let topics: Vec<_> = topics.collect();
+        let topics: Vec<_> = changed
+            .map(|topic| {
+                let topic_image = image.with_single_topic(topic.id);
+                let snapshot = Snapshot {
+                    revision: topic.revision.0,
+                    image: Bytes::from(topic_image.encode()),
+                };
+                (topic.id, snapshot)
+            })
+            .collect();
         self.running = Some(topics.iter().map(|(id, _)| *id).collect());
         Some(Update {
             topics,
@@ -77,8 +78,9 @@ impl Snapshots {
 
     /// Whether an object of this topic is being written.
     pub(super) fn is_writing(&self, topic: TopicId) -> bool {
-        let writing = self.running.as_ref();
-        writing.is_some_and(|topics| topics.contains(&topic))
+        self.running
+            .as_ref()
+            .is_some_and(|topics| topics.contains(&topic))
     }
 
     /// Records the result of an upload. A failed one is retried.

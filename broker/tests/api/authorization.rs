@@ -70,8 +70,8 @@ async fn call_raw(harness: &Harness, method: &str, requests: Vec<Vec<u8>>) -> St
         .await
         .unwrap()
         .into_parts();
-    let body = tokio::time::timeout(Duration::from_secs(60), body.collect()).await;
-    let body = body
+    let body = tokio::time::timeout(Duration::from_secs(60), body.collect())
+        .await
         .unwrap_or_else(|_| panic!("{method} does not finish"))
         .unwrap();
     let status = Status::from_header_map(body.trailers().unwrap_or(&head.headers)).unwrap();
@@ -175,12 +175,17 @@ fn public_methods() -> BTreeSet<String> {
     let files = prost_types::FileDescriptorSet::decode(headwater_proto::FILE_DESCRIPTOR_SET)
         .unwrap()
         .file;
-    let public = files.iter().filter(|file| file.package() == "headwater.v1");
-    let methods = public.flat_map(|file| &file.service).flat_map(|service| {
-        let methods = service.method.iter();
-        methods.map(|method| format!("{}/{}", service.name(), method.name()))
-    });
-    methods.collect()
+    files
+        .iter()
+        .filter(|file| file.package() == "headwater.v1")
+        .flat_map(|file| &file.service)
+        .flat_map(|service| {
+            service
+                .method
+                .iter()
+                .map(|method| format!("{}/{}", service.name(), method.name()))
+        })
+        .collect()
 }
 
 #[tokio::test]
@@ -265,8 +270,10 @@ async fn a_page_of_groups_skips_denied_groups() {
     let mut groups = GroupServiceClient::new(harness.channel.clone());
     let page = groups
         .list_groups(message!(ListGroupsRequest { page_size: 1 }))
-        .await;
-    let page = page.unwrap().into_inner().groups;
+        .await
+        .unwrap()
+        .into_inner()
+        .groups;
     assert_eq!(
         page.iter().map(|group| &group.name).collect::<Vec<_>>(),
         ["z"]

@@ -90,17 +90,16 @@ impl GroupClient {
     }
 
     async fn heartbeat(&self, joined: &Joined) -> Result<(), Reason> {
-        let beat = self
-            .broker
-            .heartbeat_classic(&self.principal, &self.group, caller(joined));
-        beat.await.map_err(|error| error.reason())
+        self.broker
+            .heartbeat_classic(&self.principal, &self.group, caller(joined))
+            .await
+            .map_err(|error| error.reason())
     }
 
     fn partition(&self, index: i32) -> PartitionKey {
-        let key = self
-            .broker
-            .partition_key(&self.principal, Action::Consume, "orders", index);
-        key.unwrap()
+        self.broker
+            .partition_key(&self.principal, Action::Consume, "orders", index)
+            .unwrap()
     }
 }
 
@@ -226,8 +225,10 @@ async fn a_stopping_broker_does_not_wait_for_members() {
         client.group.clone(),
     );
     let pending_join = tokio::spawn(async move {
-        let joined = broker.join_classic(&principal, &group, join("first"));
-        joined.await.map_err(|error| error.reason())
+        broker
+            .join_classic(&principal, &group, join("first"))
+            .await
+            .map_err(|error| error.reason())
     });
     let has_member = || async {
         let group = client

@@ -113,10 +113,16 @@ pub(super) async fn values(brokers: &mut [Harness], topic: &str, partitions: i32
     for partition in 0..partitions {
         // A new leader reports an error until its followers have confirmed its log. It may also lose its lease during the read.
         let read = async || {
-            let metadata = brokers[0].cluster.get_metadata(v1::GetMetadataRequest {
-                topics: vec![topic.to_owned()],
-            });
-            let metadata = metadata.await.unwrap().into_inner().metadata.unwrap();
+            let metadata = brokers[0]
+                .cluster
+                .get_metadata(v1::GetMetadataRequest {
+                    topics: vec![topic.to_owned()],
+                })
+                .await
+                .unwrap()
+                .into_inner()
+                .metadata
+                .unwrap();
             let leader = metadata.topics[0].partitions[partition as usize].leader as u32;
             let leader = brokers
                 .iter_mut()
@@ -299,10 +305,12 @@ async fn after_a_power_failure_a_replicated_topic_recovers_automatically() {
     wait_for_partitions(&brokers[0], "quick", |partition| partition.isr.len() == 3).await;
     let leader = brokers[0].broker.facade().image();
     let leader = leader.topics().next().unwrap().partitions[0].leader;
-    let leader = brokers
+    brokers
         .iter_mut()
-        .find(|broker| Some(broker_id(broker)) == leader);
-    leader.unwrap().produce("quick", 0, &["a", "b", "c"]).await;
+        .find(|broker| Some(broker_id(broker)) == leader)
+        .unwrap()
+        .produce("quick", 0, &["a", "b", "c"])
+        .await;
 
     let stopped = brokers
         .into_iter()
@@ -315,8 +323,9 @@ async fn after_a_power_failure_a_replicated_topic_recovers_automatically() {
     let mut brokers = start(join_all(stopped).await).await;
     wait_for_partitions(&brokers[0], "quick", |partition| partition.isr.len() == 3).await;
     assert_eq!(values(&mut brokers, "quick", 1).await, ["a", "b", "c"]);
-    let findings = brokers.iter();
-    let mut findings = findings.flat_map(|harness| harness.broker.facade().all_findings());
+    let mut findings = brokers
+        .iter()
+        .flat_map(|harness| harness.broker.facade().all_findings());
     let is_data_loss = |finding: Finding| finding.reason == FindingReason::DataLossPossible;
     assert!(findings.any(is_data_loss));
 }
@@ -381,8 +390,12 @@ async fn wait_for_finding(harness: &Harness, reason: FindingReason) -> Finding {
     let finding = Wait::seconds(180)
         .every_ms(20)
         .until(&format!("the finding {reason:?}"), async || {
-            let mut findings = harness.broker.facade().all_findings().into_iter();
-            findings.find(|finding| finding.reason == reason)
+            harness
+                .broker
+                .facade()
+                .all_findings()
+                .into_iter()
+                .find(|finding| finding.reason == reason)
         })
         .await;
     assert_ne!(finding.remedy, "");

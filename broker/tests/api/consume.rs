@@ -328,8 +328,11 @@ async fn slow_subscriber(
 ) -> tonic::Streaming<v1::SubscribeResponse> {
     let channel = slow_channel(harness).await;
     let mut consumer = ConsumerServiceClient::new(channel).max_decoding_message_size(usize::MAX);
-    let stream = consumer.subscribe(whole_topic(topic)).await;
-    stream.unwrap().into_inner()
+    consumer
+        .subscribe(whole_topic(topic))
+        .await
+        .unwrap()
+        .into_inner()
 }
 
 const FETCH_IN_FLIGHT: &str = "headwater_fetch_in_flight_bytes";
@@ -355,8 +358,11 @@ async fn a_response_holds_its_memory_until_the_client_has_received_it() {
     client.ready().await.unwrap();
     let path = PathAndQuery::from_static("/headwater.v1.ConsumerService/Fetch");
     let codec = ProstCodec::<v1::FetchRequest, v1::FetchResponse>::default();
-    let response = client.server_streaming(tonic::Request::new(request), path, codec);
-    let mut response = response.await.unwrap().into_inner();
+    let mut response = client
+        .server_streaming(tonic::Request::new(request), path, codec)
+        .await
+        .unwrap()
+        .into_inner();
     // Longer than the interval at which the broker updates the gauge.
     tokio::time::sleep(Duration::from_secs(3)).await;
     WAIT.until("it is held", async || {
@@ -410,8 +416,9 @@ async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget()
     };
     assert_eq!(data.records.len(), 1);
     let ended = async { while second.next().await.unwrap().is_ok() {} };
-    let ended = tokio::time::timeout(Duration::from_secs(10), ended).await;
-    ended.expect("the holder of the overdraft slot is disconnected");
+    tokio::time::timeout(Duration::from_secs(10), ended)
+        .await
+        .expect("the holder of the overdraft slot is disconnected");
     drop((first, third));
     WAIT.until("all is given back", async || {
         harness.metric(FETCH_IN_FLIGHT).await == 0.0

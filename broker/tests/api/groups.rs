@@ -75,9 +75,10 @@ impl Member {
         match &message {
             Message::Assignment(assignment) => {
                 self.epoch = assignment.epoch;
-                let reads = assignment.partitions.iter();
-                let reads =
-                    reads.map(|read| ((read.topic.clone(), read.partition), read.next_offset));
+                let reads = assignment
+                    .partitions
+                    .iter()
+                    .map(|read| ((read.topic.clone(), read.partition), read.next_offset));
                 self.positions = reads.collect();
                 let epoch = self.epoch;
                 self.send(ClientMessage::Heartbeat(v1::ConsumeHeartbeat { epoch }));
@@ -90,8 +91,8 @@ impl Member {
                 let values = data
                     .records
                     .iter()
-                    .map(|record| record.value.clone().unwrap());
-                let values = values.map(|value| String::from_utf8(value.to_vec()).unwrap());
+                    .map(|record| record.value.clone().unwrap())
+                    .map(|value| String::from_utf8(value.to_vec()).unwrap());
                 self.values.extend(values);
             }
             _ => {}
@@ -123,8 +124,8 @@ impl Member {
                 partition: *partition,
                 offset: *offset,
                 ..Default::default()
-            });
-        let offsets = offsets.collect();
+            })
+            .collect();
         self.commit_offsets(offsets).await
     }
 

@@ -141,8 +141,11 @@ async fn an_unformed_broker_waits_and_is_formed_by_one_idempotent_call() {
 
     // The next start needs no FormCluster call.
     let starting = start_on(dir);
-    let running = tokio::time::timeout(Duration::from_secs(30), starting.broker);
-    let running = running.await.unwrap().unwrap().unwrap();
+    let running = tokio::time::timeout(Duration::from_secs(30), starting.broker)
+        .await
+        .unwrap()
+        .unwrap()
+        .unwrap();
     assert!(running.internal_address().is_some());
     running.stop().await.unwrap();
 }
@@ -255,8 +258,10 @@ async fn a_vanished_operator_does_not_delay_shutdown() {
 
     let running = starting.broker.await.unwrap().unwrap();
     // The keepalive would notice after half a minute.
-    let stopped = tokio::time::timeout(Duration::from_secs(10), running.stop_for_exit()).await;
-    stopped.expect("the grace of 1 s has passed").unwrap();
+    tokio::time::timeout(Duration::from_secs(10), running.stop_for_exit())
+        .await
+        .expect("the grace of 1 s has passed")
+        .unwrap();
 }
 
 #[tokio::test]
@@ -272,8 +277,7 @@ async fn a_broker_waits_for_a_directory_that_another_broker_holds() {
     tokio::time::sleep(Duration::from_secs(1)).await;
     assert!(!second.broker.is_finished(), "it waits");
     first.stop().await.unwrap();
-    let second = tokio::time::timeout(Duration::from_secs(30), second.broker);
-    second
+    tokio::time::timeout(Duration::from_secs(30), second.broker)
         .await
         .unwrap()
         .unwrap()

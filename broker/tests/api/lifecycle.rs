@@ -183,8 +183,10 @@ async fn a_stop_notifies_streams_and_finishes_within_the_grace_period() {
         ..
     } = harness;
     drop((channel, producer, consumer, topics, cluster));
-    let stopped = tokio::time::timeout(std::time::Duration::from_secs(30), broker.stop());
-    stopped.await.expect("in time").expect("cleanly");
+    tokio::time::timeout(std::time::Duration::from_secs(30), broker.stop())
+        .await
+        .expect("in time")
+        .expect("cleanly");
     let last = reader.await.unwrap();
     assert!(
         matches!(last, Some(v1::subscribe_response::Message::Draining(_))),
@@ -194,17 +196,26 @@ async fn a_stop_notifies_streams_and_finishes_within_the_grace_period() {
 
 /// Returns the log file of partition 0 of the only topic.
 fn log_file(dir: &Path) -> std::path::PathBuf {
-    let topic = std::fs::read_dir(dir.join("topics"))
+    std::fs::read_dir(dir.join("topics"))
         .unwrap()
         .next()
-        .unwrap();
-    topic.unwrap().path().join("0/00000000000000000000.log")
+        .unwrap()
+        .unwrap()
+        .path()
+        .join("0/00000000000000000000.log")
 }
 
 async fn findings(harness: &mut Harness) -> Vec<String> {
-    let health = harness.cluster.get_health(v1::GetHealthRequest {}).await;
-    let findings = health.unwrap().into_inner().findings;
-    findings.into_iter().map(|finding| finding.reason).collect()
+    harness
+        .cluster
+        .get_health(v1::GetHealthRequest {})
+        .await
+        .unwrap()
+        .into_inner()
+        .findings
+        .into_iter()
+        .map(|finding| finding.reason)
+        .collect()
 }
 
 #[tokio::test]

@@ -75,8 +75,8 @@ pub(super) fn fixture(name: &str) -> TempDir {
 /// Returns the values of the first `count` flights in the sample.
 pub(super) fn flights(count: usize) -> Vec<String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let sample = fs::read_to_string(root.join("../examples/data/flights-2013-01-01.ndjson"));
-    let sample = sample.unwrap();
+    let sample =
+        fs::read_to_string(root.join("../examples/data/flights-2013-01-01.ndjson")).unwrap();
     let value = |line: &str| {
         let (_, value) = line
             .split_once("\"value\":")

@@ -58,10 +58,12 @@ async fn produce(brokers: &mut [Harness], value: &str) {
         let topic = image.topics().next().unwrap();
         let leader = topic.partitions[partition as usize].leader;
         await_leadership(brokers, partition, leader.unwrap()).await;
-        let leader = brokers
+        brokers
             .iter_mut()
-            .find(|broker| Some(broker_id(broker)) == leader);
-        leader.unwrap().produce("orders", partition, &[value]).await;
+            .find(|broker| Some(broker_id(broker)) == leader)
+            .unwrap()
+            .produce("orders", partition, &[value])
+            .await;
     }
 }
 

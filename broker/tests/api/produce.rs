@@ -191,8 +191,11 @@ async fn an_idempotent_retry_is_stored_once_and_flagged_as_a_duplicate() {
     let producer = harness
         .producer
         .init_producer(v1::InitProducerRequest::default())
-        .await;
-    let producer = producer.unwrap().into_inner().producer.unwrap();
+        .await
+        .unwrap()
+        .into_inner()
+        .producer
+        .unwrap();
     let identity = ProducerIdentity {
         id: producer.id,
         epoch: producer.epoch as i16,

@@ -191,19 +191,20 @@ async fn a_replica_that_was_rebuilt_under_load_leads_again() {
     let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
     let leader = fill(&mut brokers).await;
     let before = partition(&brokers[leader]);
-    let writers = (0..4).map(|_| {
-        let mut producer = brokers[leader].producer.clone();
-        let request = message!(ProduceRequest {
-            topic: "t",
-            records: [record("more")]
-        });
-        tokio::spawn(async move {
-            loop {
-                drop(producer.produce(request.clone()).await);
-            }
+    let writers: Vec<_> = (0..4)
+        .map(|_| {
+            let mut producer = brokers[leader].producer.clone();
+            let request = message!(ProduceRequest {
+                topic: "t",
+                records: [record("more")]
+            });
+            tokio::spawn(async move {
+                loop {
+                    drop(producer.produce(request.clone()).await);
+                }
+            })
         })
-    });
-    let writers: Vec<_> = writers.collect();
+        .collect();
     assert!(damage(&segment(&brokers[leader])));
     brokers[leader].fetch("t", 0, offset(1)).await.unwrap();
     wait_for_partitions(&brokers[leader], "t", |now| {

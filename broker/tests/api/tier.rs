@@ -98,14 +98,17 @@ impl Bucket {
 
     /// Returns the keys of the segment objects, in order.
     fn segments(&self) -> Vec<String> {
-        let keys = self.server.keys().into_iter();
-        keys.filter(|key| is_segment(key)).collect()
+        self.server
+            .keys()
+            .into_iter()
+            .filter(|key| is_segment(key))
+            .collect()
     }
 }
 
 fn borrowed(settings: &[(String, String)]) -> Vec<(&str, &str)> {
-    let pairs = settings.iter();
-    pairs
+    settings
+        .iter()
         .map(|(key, text)| (key.as_str(), text.as_str()))
         .collect()
 }
@@ -146,8 +149,8 @@ fn files(dir: &Path) -> Vec<PathBuf> {
 }
 
 fn segment_files(dir: &Path) -> Vec<PathBuf> {
-    let files = files(dir).into_iter();
-    files
+    files(dir)
+        .into_iter()
         .filter(|file| is_segment(file.to_str().unwrap()))
         .collect()
 }
@@ -259,8 +262,9 @@ impl Harness {
     async fn finding(&mut self, reason: &str) -> Option<v1::Finding> {
         let request = v1::GetHealthRequest::default();
         let health = self.cluster.get_health(request).await.unwrap();
-        let findings = health.into_inner().findings;
-        findings
+        health
+            .into_inner()
+            .findings
             .into_iter()
             .find(|finding| finding.reason == reason)
     }

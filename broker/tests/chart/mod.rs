@@ -182,7 +182,9 @@ fn matchers(text: &str) -> (Vec<(&str, &str)>, &str) {
 
 /// The labels in Grafana's `{{pod}}` and in Prometheus' `{{ $labels.pod }}`.
 fn shown_labels(text: &str) -> Vec<&str> {
-    let actions = text.split("{{").skip(1);
-    let labels = actions.map(|action| word(action.trim().trim_start_matches("$labels.")).0);
-    labels.filter(|label| !label.is_empty()).collect()
+    text.split("{{")
+        .skip(1)
+        .map(|action| word(action.trim().trim_start_matches("$labels.")).0)
+        .filter(|label| !label.is_empty())
+        .collect()
 }

@@ -91,8 +91,10 @@ pub(super) async fn handle(state: &Arc<Mutex<State>>, request: &Request) -> Http
     let fault_kind = {
         let mut state = state.lock().unwrap();
         *state.requests.entry(name).or_default() += 1;
-        let mut faults = state.faults.iter_mut();
-        faults.find_map(|fault| fault.check(name, key))
+        state
+            .faults
+            .iter_mut()
+            .find_map(|fault| fault.check(name, key))
     };
     match fault_kind {
         Some(FaultKind::InternalError) => S3Error("InternalError").into(),
@@ -166,8 +168,9 @@ impl State {
     fn upload_part(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
         check_crc32c(request)?;
         let number = request.query.get("partNumber");
-        let number = number.and_then(|number| number.parse().ok());
-        let number = number.ok_or(S3Error("InvalidArgument"))?;
+        let number = number
+            .and_then(|number| number.parse().ok())
+            .ok_or(S3Error("InvalidArgument"))?;
         let upload = self.uploads.get_mut(&request.query["uploadId"]);
         let parts = upload.ok_or(S3Error("NoSuchUpload"))?;
         parts.insert(number, request.body.clone());
@@ -209,8 +212,10 @@ impl State {
     }
 
     fn abort_upload(&mut self, request: &Request) -> Result<HttpResponse, S3Error> {
-        let removed = self.uploads.remove(&request.query["uploadId"]);
-        removed.map(|_| no_content()).ok_or(S3Error("NoSuchUpload"))
+        self.uploads
+            .remove(&request.query["uploadId"])
+            .map(|_| no_content())
+            .ok_or(S3Error("NoSuchUpload"))
     }
 
     fn stored(&self, request: &Request) -> Result<&StoredObject, S3Error> {
@@ -267,8 +272,10 @@ impl State {
         let param = |name: &str| request.query.get(name).filter(|value| !value.is_empty());
         let prefix = param("prefix").cloned().unwrap_or_default();
         let by_directory = param("delimiter").is_some();
-        let page = param("max-keys").and_then(|max_keys| max_keys.parse().ok());
-        let page = page.unwrap_or(1000).min(self.page_objects);
+        let page = param("max-keys")
+            .and_then(|max_keys| max_keys.parse().ok())
+            .unwrap_or(1000)
+            .min(self.page_objects);
         // The continuation token is the previous page's last key, or a key after all those in its
         // last directory.
         let after = param("continuation-token").or(param("start-after"));

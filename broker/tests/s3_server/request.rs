@@ -37,8 +37,12 @@ impl Request {
         (access_key, secret_key): (&str, &str),
     ) -> Result<Request, S3Error> {
         let path = decoded(parts.uri.path());
-        let pairs = parts.uri.query().unwrap_or_default().split('&');
-        let pairs = pairs.filter(|pair| !pair.is_empty());
+        let pairs = parts
+            .uri
+            .query()
+            .unwrap_or_default()
+            .split('&')
+            .filter(|pair| !pair.is_empty());
         let query = pairs
             .map(|pair| pair.split_once('=').unwrap_or((pair, "")))
             .map(|(name, value)| (decoded(name), decoded(value)))
@@ -73,8 +77,8 @@ impl Request {
     fn check_signature(&self, path: &str, access_key: &str, secret: &str) -> Result<(), S3Error> {
         let authorization = self.header("authorization");
         let field = |name: &str| {
-            let fields = authorization.split([' ', ',']);
-            fields
+            authorization
+                .split([' ', ','])
                 .filter_map(|field| field.strip_prefix(name)?.strip_prefix('='))
                 .next()
                 .ok_or(S3Error("AccessDenied"))

@@ -96,8 +96,12 @@ async fn a_topic_is_deleted_from_an_account_that_lists_directories_as_blobs() {
     assert_eq!(delete().await.unwrap(), 10);
     assert_eq!(delete().await.unwrap(), 0);
     assert_eq!(server.blobs(), before - 30);
-    let topics = bucket::topics(&*store, CLUSTER).await.unwrap();
-    let topics: Vec<Uuid> = topics.into_iter().map(|(id, _)| id).collect();
+    let topics: Vec<Uuid> = bucket::topics(&*store, CLUSTER)
+        .await
+        .unwrap()
+        .into_iter()
+        .map(|(id, _)| id)
+        .collect();
     assert_eq!(
         topics,
         [Uuid::from_u128(3)],

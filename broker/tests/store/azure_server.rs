@@ -206,8 +206,11 @@ impl State {
         };
         // All names, each with whether it is a blob.
         let blobs = self.blobs.keys().map(|key| (key.clone(), true));
-        let directories = self.directories.iter().flatten();
-        let directories = directories.map(|directory| (directory.clone(), false));
+        let directories = self
+            .directories
+            .iter()
+            .flatten()
+            .map(|directory| (directory.clone(), false));
         let mut names: BTreeMap<String, bool> = BTreeMap::new();
         for (name, is_blob) in blobs.chain(directories) {
             let Some(rest) = name.strip_prefix(&prefix) else {

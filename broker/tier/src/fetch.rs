@@ -157,9 +157,8 @@ impl ObjectReader<'_> {
     fn next_indexed_offset(&self, offset: Offset) -> Offset {
         let index_entries = self.footer.iter().flat_map(|footer| &footer.index);
         let base = self.entry.base_offset;
-        let mut offsets =
-            index_entries.map(|index_entry| base.plus(u64::from(index_entry.relative_offset)));
-        offsets
+        index_entries
+            .map(|index_entry| base.plus(u64::from(index_entry.relative_offset)))
             .find(|index_entry| *index_entry > offset)
             .unwrap_or(self.entry.end)
     }
@@ -331,14 +330,19 @@ impl ObjectReader<'_> {
             let to = (end - chunk_start).min(chunk.len() as u64) as usize;
             Ok::<Bytes, TierError>(chunk.slice(from..to.max(from)))
         };
-        let parts = stream::iter(first..=last).map(part);
-        parts.buffered(CHUNK_CONCURRENCY).try_collect().await
+        stream::iter(first..=last)
+            .map(part)
+            .buffered(CHUNK_CONCURRENCY)
+            .try_collect()
+            .await
     }
 
     async fn chunk(&self, number: u64) -> Result<Bytes, TierError> {
         let number = u32::try_from(number).unwrap_or(u32::MAX);
-        let chunk = self.tier.chunk(self.key, &self.entry, number).await;
-        chunk.map_err(|error| self.store_error(error))
+        self.tier
+            .chunk(self.key, &self.entry, number)
+            .await
+            .map_err(|error| self.store_error(error))
     }
 
     fn store_error(&self, error: StoreError) -> TierError {

@@ -152,8 +152,11 @@ impl Footer {
         let next_index = self
             .index
             .partition_point(|entry| entry.max_before_ms < timestamp_ms);
-        let entry = next_index.checked_sub(1).and_then(|at| self.index.get(at));
-        entry.copied().unwrap_or(IndexEntry::FIRST)
+        next_index
+            .checked_sub(1)
+            .and_then(|at| self.index.get(at))
+            .copied()
+            .unwrap_or(IndexEntry::FIRST)
     }
 }
 

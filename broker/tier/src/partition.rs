@@ -187,8 +187,11 @@ impl Partition {
     /// Returns the offset below which everything is in the tier or being uploaded, or `None` if
     /// nothing is.
     pub fn upload_end(&self) -> Option<Offset> {
-        let upload = self.uploads.values().next_back().map(|upload| upload.end);
-        upload.or(self.head.map(|head| head.end))
+        self.uploads
+            .values()
+            .next_back()
+            .map(|upload| upload.end)
+            .or(self.head.map(|head| head.end))
     }
 
     /// Returns the monotonic time at which the current backoff ends.

@@ -90,12 +90,12 @@ impl Tier {
         let local = job
             .sealed
             .iter()
-            .filter(|segment| segment.end_offset > counted_end);
-        let local = local.map(|segment| RetentionUnit {
-            end: segment.end_offset,
-            bytes: bytes_above(counted_end, segment.base_offset, segment.size_bytes),
-            latest_append_ms: segment.latest_append_ms,
-        });
+            .filter(|segment| segment.end_offset > counted_end)
+            .map(|segment| RetentionUnit {
+                end: segment.end_offset,
+                bytes: bytes_above(counted_end, segment.base_offset, segment.size_bytes),
+                latest_append_ms: segment.latest_append_ms,
+            });
         let mut remaining: Vec<RetentionUnit> = tiered.into_iter().chain(local).collect();
         remaining.retain(|unit| unit.end > job.log_start);
         let total_bytes =
@@ -108,15 +108,15 @@ impl Tier {
             .find(|page| page.start <= from && from < page.end);
         if let Some(page) = page {
             let entries = self.page(job.key, page).await?;
-            let units = entries
+            let units: Vec<RetentionUnit> = entries
                 .iter()
                 .filter(|entry| entry.end > from)
                 .map(|entry| RetentionUnit {
                     end: entry.end,
                     bytes: entry.counted_bytes(),
                     latest_append_ms: entry.latest_append_ms,
-                });
-            let units: Vec<RetentionUnit> = units.collect();
+                })
+                .collect();
             // The page was counted in full, so subtract its already deleted entries.
             let deleted = entries.iter().filter(|entry| entry.end <= from);
             let deleted_bytes: u64 = deleted.map(Entry::counted_bytes).sum();

@@ -167,14 +167,15 @@ impl Tier {
         let load = async {
             let object = keys::manifest(self.cluster, key, number);
             let bytes = self.read_small(&object, FRAME_BYTES_MAX).await?;
-            let manifest = Manifest::decode(&bytes).and_then(|manifest| {
-                if manifest.key == key && manifest.number == number {
-                    Ok(manifest)
-                } else {
-                    Err("is a manifest that does not match its key".to_owned())
-                }
-            });
-            let manifest = manifest.map_err(damaged(&object))?;
+            let manifest = Manifest::decode(&bytes)
+                .and_then(|manifest| {
+                    if manifest.key == key && manifest.number == number {
+                        Ok(manifest)
+                    } else {
+                        Err("is a manifest that does not match its key".to_owned())
+                    }
+                })
+                .map_err(damaged(&object))?;
             Ok(Meta::Manifest(Arc::new(manifest)))
         };
         match self.meta(MetaKey::Manifest(key, number), load).await? {

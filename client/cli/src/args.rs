@@ -126,8 +126,10 @@ pub(crate) fn command() -> clap::Command {
         .get_arguments()
         .filter_map(|arg| for_kubernetes(arg.clone()))
         .collect();
-    let namespace = flags.iter().find(|flag| flag.get_id() == "namespace");
-    let namespace = namespace.cloned();
+    let namespace = flags
+        .iter()
+        .find(|flag| flag.get_id() == "namespace")
+        .cloned();
     command
         .mut_subcommand("k8s", |k8s| k8s.args(flags))
         .mut_subcommand("context", |context| {

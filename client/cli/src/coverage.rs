@@ -133,6 +133,7 @@ impl<A: Printable> Printable for Report<'_, A> {
 
 /// Formats a number that may be unknown.
 pub(crate) fn format_known(value: Option<i64>, format: impl Fn(u64) -> String) -> String {
-    let value = value.and_then(|value| u64::try_from(value).ok());
-    value.map_or_else(|| UNKNOWN.to_owned(), format)
+    value
+        .and_then(|value| u64::try_from(value).ok())
+        .map_or_else(|| UNKNOWN.to_owned(), format)
 }

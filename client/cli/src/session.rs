@@ -106,20 +106,21 @@ impl Session {
     pub(crate) async fn connect(&self, action: &str) -> Outcome<(Client, Target)> {
         let target = self.target()?;
         let endpoint = self.endpoint(&target.location).await?;
-        let client = Client::connect(self.client_config(&endpoint)).await;
-        let client = client.map_err(|error| {
-            let mut failure = Failure::from_client(action, &error);
-            if let Some(why) = &mut failure.why {
-                why.push_str(&format!(" (the address is from {})", target.origin));
-            }
-            match error {
-                Error::Connect { .. } => failure.fix(
-                    "start a broker with `headwater quickstart`, or name another address with \
+        let client = Client::connect(self.client_config(&endpoint))
+            .await
+            .map_err(|error| {
+                let mut failure = Failure::from_client(action, &error);
+                if let Some(why) = &mut failure.why {
+                    why.push_str(&format!(" (the address is from {})", target.origin));
+                }
+                match error {
+                    Error::Connect { .. } => failure.fix(
+                        "start a broker with `headwater quickstart`, or name another address with \
                      --endpoint HOST:PORT; `headwater doctor` diagnoses the connection",
-                ),
-                _ => failure,
-            }
-        })?;
+                    ),
+                    _ => failure,
+                }
+            })?;
         if self.verbose > 0 {
             self.ui.note(format!(
                 "connected to {} ({})",

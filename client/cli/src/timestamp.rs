@@ -91,11 +91,9 @@ pub(crate) fn parse_instant(text: &str) -> Result<Option<Timestamp>, String> {
     let Ok(pieces) = Pieces::parse(text) else {
         return Ok(None);
     };
-    let instant = zone_of(&pieces).and_then(|zone| {
-        let resolved = zone.map(|zone| resolve(&pieces, &zone));
-        resolved.transpose()
-    });
-    instant.map_err(|problem| format!("{text:?} {problem}"))
+    zone_of(&pieces)
+        .and_then(|zone| zone.map(|zone| resolve(&pieces, &zone)).transpose())
+        .map_err(|problem| format!("{text:?} {problem}"))
 }
 
 /// Parses `12:00[Europe/Paris]` or `12:00+01:00` as a time of the current day in that zone.
@@ -112,11 +110,12 @@ fn parse_time_of_day(
     let Ok(pieces) = Pieces::parse(&dated) else {
         return Ok(None);
     };
-    let instant = zone_of(&pieces).and_then(|zone| {
-        let resolved = zone.map(|zone| resolve(&pieces.with_date(today_in(&zone)), &zone));
-        resolved.transpose()
-    });
-    instant.map_err(|problem| format!("{text:?} {problem}"))
+    zone_of(&pieces)
+        .and_then(|zone| {
+            zone.map(|zone| resolve(&pieces.with_date(today_in(&zone)), &zone))
+                .transpose()
+        })
+        .map_err(|problem| format!("{text:?} {problem}"))
 }
 
 /// The zone in brackets, or else the offset as a fixed zone.
@@ -161,8 +160,7 @@ fn resolve(pieces: &Pieces<'_>, zone: &TimeZone) -> Result<Timestamp, String> {
             ));
         }
         AmbiguousOffset::Fold { before, after } => {
-            let chosen = written.filter(|it| [before, after].contains(it));
-            chosen.ok_or_else(|| {
+            written.filter(|it| [before, after].contains(it)).ok_or_else(|| {
                 format!("occurs twice, because the clocks go back; write the offset {before} or {after} before the zone")
             })?
         }

@@ -5,8 +5,10 @@ use jiff::tz::TimeZone;
 /// Returns the system's zone, or else the one named by `TZ`, or else UTC.
 pub(crate) fn local() -> TimeZone {
     let from_variable = || bundled(std::env::var("TZ").ok()?.trim_start_matches(':'));
-    let zone = TimeZone::try_system().ok().or_else(from_variable);
-    zone.unwrap_or(TimeZone::UTC)
+    TimeZone::try_system()
+        .ok()
+        .or_else(from_variable)
+        .unwrap_or(TimeZone::UTC)
 }
 
 /// Looks up an IANA name. The machine's database comes first, because it may be newer than the bundled one.

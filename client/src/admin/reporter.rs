@@ -81,10 +81,10 @@ impl Admin {
     ) -> Option<Reporter> {
         let probe_timeout =
             limits::LEADER_SUSPECT_AFTER.min(self.transport().request_timeout() / 2);
-        let probes = addresses
+        let mut probes: FuturesUnordered<_> = addresses
             .iter()
-            .map(|it| timeout(probe_timeout, self.probe(it)));
-        let mut probes: FuturesUnordered<_> = probes.collect();
+            .map(|it| timeout(probe_timeout, self.probe(it)))
+            .collect();
         while let Some(probed) = probes.next().await {
             if let Ok(Ok((admin, cluster))) = probed
                 && cluster.in_quorum == Some(true)

@@ -314,8 +314,9 @@ mod tests {
         let bytes = builder.build().expect("it is not empty").bytes().clone();
         // A single record is returned even if it exceeds the limit.
         for (position, next_offset) in [(0, Some(1)), (1, None)] {
-            let decoded = new_cursor(position, None).new_records(bytes.clone(), 0);
-            let decoded = decoded.expect("all is well-formed");
+            let decoded = new_cursor(position, None)
+                .new_records(bytes.clone(), 0)
+                .expect("all is well-formed");
             assert_eq!(
                 (decoded.records.len(), decoded.next_offset),
                 (1, next_offset)

@@ -41,8 +41,8 @@ impl Streams {
 
     /// Restarts one leader's stream, so that it picks up another partition.
     pub(super) fn restart_from(&mut self, leader: &Leader) {
-        let streams = self.streams.iter_mut();
-        streams
+        self.streams
+            .iter_mut()
             .filter(|stream| stream.leader() == leader)
             .for_each(Subscription::restart);
         self.is_reconciled = false;

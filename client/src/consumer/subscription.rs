@@ -265,9 +265,11 @@ impl Subscription {
             let metadata = admin.metadata(&topics).await?;
             let is_moved = metadata.topics.iter().any(|topic| {
                 let leaders = leaders(&metadata.brokers, topic);
-                let requested = subscriptions.iter().filter(|it| it.topic == topic.name);
-                let mut partitions = requested.flat_map(|it| &it.partitions);
-                partitions.any(|it| leaders.get(it.partition as usize) != Some(&leader))
+                subscriptions
+                    .iter()
+                    .filter(|it| it.topic == topic.name)
+                    .flat_map(|it| &it.partitions)
+                    .any(|it| leaders.get(it.partition as usize) != Some(&leader))
             });
             Ok(is_moved.then_some(metadata))
         }

@@ -587,11 +587,12 @@ impl Member {
                 .paused
                 .iter()
                 .filter(|paused| self.partitions.contains_key(paused));
-            let partitions = paused.map(|partition| v1::TopicPartitions {
-                topic: partition.topic.to_string(),
-                partitions: vec![partition_number(partition.partition)],
-            });
-            let partitions = partitions.collect();
+            let partitions = paused
+                .map(|partition| v1::TopicPartitions {
+                    topic: partition.topic.to_string(),
+                    partitions: vec![partition_number(partition.partition)],
+                })
+                .collect();
             messages.push(RequestMessage::Pause(v1::ConsumePause { partitions }));
         }
         messages.extend(self.commit(now));

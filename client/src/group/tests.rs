@@ -78,19 +78,23 @@ fn data(partition: i32, offset: u64) -> ResponseMessage {
 
 /// Summarizes the member's pending requests, except credit.
 fn requests(member: &mut Member) -> Vec<String> {
-    let messages = member.take_requests(Instant::now()).into_iter();
-    let messages = messages.filter_map(|request| match request.message? {
-        RequestMessage::Heartbeat(heartbeat) => Some(format!("follows {}", heartbeat.epoch)),
-        RequestMessage::Commit(commit) => {
-            let offsets = commit.offsets.iter();
-            let offsets = offsets.map(|offset| format!(" {}:{}", offset.partition, offset.offset));
-            Some(format!("commits{}", offsets.collect::<String>()))
-        }
-        RequestMessage::Leave(_) => Some("leaves".to_owned()),
-        RequestMessage::Credit(_) => None,
-        other => Some(format!("{other:?}")),
-    });
-    messages.collect()
+    member
+        .take_requests(Instant::now())
+        .into_iter()
+        .filter_map(|request| match request.message? {
+            RequestMessage::Heartbeat(heartbeat) => Some(format!("follows {}", heartbeat.epoch)),
+            RequestMessage::Commit(commit) => {
+                let offsets = commit
+                    .offsets
+                    .iter()
+                    .map(|offset| format!(" {}:{}", offset.partition, offset.offset));
+                Some(format!("commits{}", offsets.collect::<String>()))
+            }
+            RequestMessage::Leave(_) => Some("leaves".to_owned()),
+            RequestMessage::Credit(_) => None,
+            other => Some(format!("{other:?}")),
+        })
+        .collect()
 }
 
 fn committed(partition: i32) -> ResponseMessage {

@@ -119,8 +119,10 @@ impl Accumulator {
         }
         let _waiting = WaiterGuard::count(&self.waiting);
         self.work.notify_one();
-        let permit = self.buffer.acquire_many(permits).await;
-        permit.map_err(|_closed| self.state().closed.clone().unwrap_or(Error::Closed))
+        self.buffer
+            .acquire_many(permits)
+            .await
+            .map_err(|_closed| self.state().closed.clone().unwrap_or(Error::Closed))
     }
 
     /// Adds a record to the open batch of its partition; `held_bytes` were reserved for it.
@@ -255,8 +257,9 @@ impl Accumulator {
     pub(super) fn set_leader(&self, queue: usize, leader: &str) {
         let State { topics, queues, .. } = &mut *self.state();
         let queue = &queues[queue];
-        let known = topics.get_mut(&queue.topic);
-        let known = known.and_then(|topic| topic.leaders.get_mut(queue.partition as usize));
+        let known = topics
+            .get_mut(&queue.topic)
+            .and_then(|topic| topic.leaders.get_mut(queue.partition as usize));
         if let Some(known) = known.filter(|known| known.as_deref() != Some(leader)) {
             *known = Some(leader.into());
             self.leader_generation.fetch_add(1, Ordering::Relaxed);
@@ -278,8 +281,9 @@ impl Accumulator {
     /// Returns all topics written to, as pairs of the application's name and the full name.
     pub(super) fn topics(&self) -> Vec<(Arc<str>, Arc<str>)> {
         let state = self.state();
-        let topics = state.topics.iter();
-        topics
+        state
+            .topics
+            .iter()
             .map(|(name, topic)| (Arc::clone(name), Arc::clone(&topic.full_name)))
             .collect()
     }
@@ -412,8 +416,10 @@ impl State {
         if let Some(error) = closed {
             return Err(PushError::Rejected(error.clone()));
         }
-        let known = topics.get_mut(topic).filter(|known| known.fresh);
-        let known = known.ok_or(PushError::UnknownTopic)?;
+        let known = topics
+            .get_mut(topic)
+            .filter(|known| known.fresh)
+            .ok_or(PushError::UnknownTopic)?;
         let limit = known.batch_bytes_max;
         let partition = match (partition, key) {
             (Some(partition), _) if partition < known.partitions => partition,

@@ -262,8 +262,8 @@ impl Driver {
     }
 
     fn link_to(&mut self, leader: Leader) -> usize {
-        let mut links = self.links.iter();
-        links
+        self.links
+            .iter()
             .position(|link| *link.leader() == leader)
             .unwrap_or_else(|| {
                 let backoff = Backoff::new(&self.client);
@@ -274,8 +274,9 @@ impl Driver {
 
     /// Returns the active senders that use a link.
     pub(super) fn senders_on(&self, link: usize) -> Vec<usize> {
-        let senders = self.active.iter().copied();
-        senders
+        self.active
+            .iter()
+            .copied()
             .filter(|sender| self.routes[*sender].link == link)
             .collect()
     }
@@ -300,12 +301,14 @@ impl Driver {
     async fn wait(&mut self, due: Option<BootTime>, now: BootTime) -> Wake {
         let links = &mut self.links;
         let link_event = poll_fn(|context| {
-            let mut links = links.iter_mut().enumerate();
-            let link_event = links.find_map(|(index, link)| match link.poll_event(context) {
-                Poll::Ready(link_event) => Some(Wake::Link(index, link_event)),
-                Poll::Pending => None,
-            });
-            link_event.map_or(Poll::Pending, Poll::Ready)
+            links
+                .iter_mut()
+                .enumerate()
+                .find_map(|(index, link)| match link.poll_event(context) {
+                    Poll::Ready(link_event) => Some(Wake::Link(index, link_event)),
+                    Poll::Pending => None,
+                })
+                .map_or(Poll::Pending, Poll::Ready)
         });
         let expiry =
             (!self.active.is_empty()).then(|| now.after(expiry_interval(&self.accumulator)));
@@ -380,8 +383,9 @@ impl Driver {
     }
 
     fn handle(&mut self, link: usize, event: Event) {
-        let stream = self.links[link].stream();
-        let stream = stream.expect("events come from open streams");
+        let stream = self.links[link]
+            .stream()
+            .expect("events come from open streams");
         match event {
             Event::Acks(acks) => {
                 stream.credit(acks.credit_bytes);

@@ -358,8 +358,9 @@ impl PartitionSender {
         sent.maybe_stored |= outcome_unknown;
         if !sent.maybe_stored {
             // Leaders store batches in sequence order, so the later ones are not stored either.
-            let later = self.in_flight.range_mut(index + 1..);
-            later.for_each(|sent| sent.maybe_stored = false);
+            self.in_flight
+                .range_mut(index + 1..)
+                .for_each(|sent| sent.maybe_stored = false);
         }
         let sent = &mut self.in_flight[index];
         if sequence_lost || (sent.maybe_stored && !retriable) {

@@ -58,8 +58,10 @@ fn producer(client: &Client) -> Producer {
 async fn read(consumer: &mut Consumer, count: usize) -> Vec<Vec<String>> {
     let mut values = vec![Vec::new(); PARTITIONS];
     while values.iter().map(Vec::len).sum::<usize>() < count {
-        let batch = timeout(Duration::from_secs(20), consumer.next_batch());
-        let batch = batch.await.expect("in time").expect("it can be read");
+        let batch = timeout(Duration::from_secs(20), consumer.next_batch())
+            .await
+            .expect("in time")
+            .expect("it can be read");
         for record in batch.expect("without end").records {
             let value = record.value.expect("it has one").to_vec();
             values[record.partition as usize].push(String::from_utf8(value).expect("text"));
@@ -211,8 +213,12 @@ async fn the_delivery_timeout_bounds_the_search_for_a_leader() {
     let error = outcome.expect("in time").expect_err("nobody leads");
     assert!(matches!(error, Error::DeliveryTimeout { .. }), "{error}");
     let record = ProducerRecord::new("t", "kept").partition(0);
-    let delivery = producer.send(record).await.expect("it is taken");
-    delivery.await.expect("other leaders are there");
+    producer
+        .send(record)
+        .await
+        .expect("it is taken")
+        .await
+        .expect("other leaders are there");
 }
 
 #[tokio::test]
@@ -282,8 +288,9 @@ async fn broker_that_accepts_but_never_responds_is_skipped() {
     let frozen = frozen.local_addr().map(|address| (address, frozen));
     let (address, _frozen) = frozen.expect("it is bound");
     let endpoint = format!("{address},{}", fake.address);
-    let client = Client::connect(headwater_client::ClientConfig::new(endpoint)).await;
-    let client = client.expect("the second answers");
+    let client = Client::connect(headwater_client::ClientConfig::new(endpoint))
+        .await
+        .expect("the second answers");
     client.admin().metadata(&["t"]).await.expect("it knows");
 }
 

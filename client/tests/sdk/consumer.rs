@@ -65,10 +65,11 @@ async fn read_all(builder: ConsumerBuilder) -> Result<Vec<ConsumerRecord>, Error
 }
 
 fn offsets(records: &[ConsumerRecord], partition: u32) -> Vec<u64> {
-    let of_partition = records
+    records
         .iter()
-        .filter(|record| record.partition == partition);
-    of_partition.map(|record| record.offset).collect()
+        .filter(|record| record.partition == partition)
+        .map(|record| record.offset)
+        .collect()
 }
 
 async fn next(consumer: &mut Consumer) -> Result<Vec<u64>, Error> {
@@ -452,8 +453,10 @@ async fn a_batch_that_takes_too_much_memory_is_an_error_that_names_limit_and_rem
     for part in [bounds, "decoded_bytes_max of 64000 bytes", "seek past"] {
         assert!(error.to_string().contains(part), "{error}");
     }
-    let seek = consumer.seek("t", 0, Position::Offset(2)).await;
-    seek.expect("there is one");
+    consumer
+        .seek("t", 0, Position::Offset(2))
+        .await
+        .expect("there is one");
     assert_eq!(next(&mut consumer).await.expect("it is small"), [2]);
 }
 

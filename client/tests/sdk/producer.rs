@@ -32,8 +32,12 @@ async fn send_all(producer: &Producer, values: &[String]) -> Vec<Delivery> {
 }
 
 async fn send_one(producer: &Producer, value: &str) -> Result<RecordMetadata, Error> {
-    let deliveries = send_all(producer, &[value.to_owned()]).await;
-    deliveries.into_iter().next().expect("one").await
+    send_all(producer, &[value.to_owned()])
+        .await
+        .into_iter()
+        .next()
+        .expect("one")
+        .await
 }
 
 /// Sends `count` records and returns each one's error reason, or `""` on success.
@@ -209,8 +213,11 @@ async fn a_replaced_producer_does_not_take_its_name_back_by_renewing_its_identit
     send_one(&old, "r0").await.expect("it is stored");
     let new = fake.client().producer(config).expect("valid");
     let record = ProducerRecord::new("t", "elsewhere").partition(1);
-    let delivery = new.send(record).await.expect("it is taken");
-    delivery.await.expect("it is stored");
+    new.send(record)
+        .await
+        .expect("it is taken")
+        .await
+        .expect("it is stored");
     // Partition 0 knows neither producer, so it cannot fence the old one.
     fake.state().topics.get_mut("default/t").expect("exists")[0]
         .producers
@@ -307,10 +314,12 @@ async fn send_waits_while_the_buffer_is_full() {
     assert!(taken >= 8, "{taken}");
     fake.hold_acks(false);
     let record = ProducerRecord::new("t", vec![b'x'; 1000]);
-    let waiting = timeout(Duration::from_secs(5), producer.send(record))
+    timeout(Duration::from_secs(5), producer.send(record))
         .await
-        .expect("there is room");
-    waiting.expect("it is taken").await.expect("it is stored");
+        .expect("there is room")
+        .expect("it is taken")
+        .await
+        .expect("it is stored");
     let error = producer
         .send(ProducerRecord::new("t", vec![0; 20_000]))
         .await
@@ -373,10 +382,9 @@ async fn broker_restart_neither_loses_nor_duplicates() {
     let more: Vec<String> = (50..100).map(|index| format!("r{index}")).collect();
     deliveries.extend(send_all(&producer, &more).await);
     fake.restart().await;
-    let outcomes = timeout(Duration::from_secs(20), join_all(deliveries))
+    timeout(Duration::from_secs(20), join_all(deliveries))
         .await
-        .expect("in time");
-    outcomes
+        .expect("in time")
         .into_iter()
         .for_each(|outcome| drop(outcome.expect("it is stored")));
     assert_eq!(fake.values(0), names(100));
@@ -546,8 +554,12 @@ async fn a_partition_that_was_added_is_found_by_the_first_record_for_it() {
         .expect("exists")
         .push(Default::default());
     let record = ProducerRecord::new("t", "new").partition(1);
-    let delivery = producer.send(record).await.expect("it is there");
-    delivery.await.expect("it is stored");
+    producer
+        .send(record)
+        .await
+        .expect("it is there")
+        .await
+        .expect("it is stored");
     assert_eq!(fake.values(1), ["new"]);
 }
 
@@ -565,12 +577,17 @@ async fn partitions_that_were_added_get_their_share_of_records() {
     let uses_both = async {
         while fake.values(1).is_empty() {
             let record = ProducerRecord::new("t", "anywhere");
-            let delivery = producer.send(record).await.expect("it is taken");
-            delivery.await.expect("it is stored");
+            producer
+                .send(record)
+                .await
+                .expect("it is taken")
+                .await
+                .expect("it is stored");
         }
     };
-    let in_time = timeout(Duration::from_secs(20), uses_both).await;
-    in_time.expect("the producer has seen the new partition");
+    timeout(Duration::from_secs(20), uses_both)
+        .await
+        .expect("the producer has seen the new partition");
 }
 
 #[tokio::test]
@@ -609,8 +626,9 @@ async fn stop_on_failure_stores_nothing_after_a_failure() {
     fake.until("some have arrived", |state| state.arrivals.len() == 16)
         .await;
     fake.hold_acks(false);
-    let outcomes = timeout(Duration::from_secs(20), join_all(deliveries));
-    let outcomes = outcomes.await.expect("in time");
+    let outcomes = timeout(Duration::from_secs(20), join_all(deliveries))
+        .await
+        .expect("in time");
     let reasons: Vec<_> = outcomes
         .iter()
         .map(|outcome| outcome.as_ref().map_or_else(Error::reason, |_| "stored"))

@@ -230,11 +230,14 @@ impl Bench {
     /// Returns the best of several consecutive runs. A floor represents the machine's best case,
     /// and the first run may pay for page faults on the VM host.
     fn floor(&self, floor: &Floor) -> Result<Sample> {
-        let tries = (0..FLOOR_TRIES).map(|_| self.floor_once(floor));
-        let tries: Vec<Sample> = tries.collect::<Result<_>>()?;
+        let tries: Vec<Sample> = (0..FLOOR_TRIES)
+            .map(|_| self.floor_once(floor))
+            .collect::<Result<_>>()?;
         let rate = |sample: &Sample| sample[&Metric::RecordsPerSecond];
-        let best = tries.into_iter().max_by(|a, b| rate(a).total_cmp(&rate(b)));
-        best.context("no floor was measured")
+        tries
+            .into_iter()
+            .max_by(|a, b| rate(a).total_cmp(&rate(b)))
+            .context("no floor was measured")
     }
 
     fn floor_once(&self, floor: &Floor) -> Result<Sample> {
@@ -298,8 +301,10 @@ impl Bench {
 /// Returns a system's server for a class.
 fn server(servers: &mut [Server], kind: SystemKind, class: Class) -> &mut Server {
     let is_match = |server: &&mut Server| server.kind == kind && server.classes.contains(&class);
-    let found = servers.iter_mut().find(is_match);
-    found.expect("every system has a server for each class")
+    servers
+        .iter_mut()
+        .find(is_match)
+        .expect("every system has a server for each class")
 }
 
 /// Measures one run. Also returns a description of what was verified.

@@ -84,9 +84,9 @@ impl Results {
 
     /// Returns a scenario's failures, each with its subject, run and cause.
     pub(crate) fn failures(&self, scenario: &Scenario) -> Vec<String> {
-        let rows = self.rows(scenario).iter();
-        let failures = rows.flat_map(|row| row.failures.iter().map(move |why| (row, why)));
-        failures
+        self.rows(scenario)
+            .iter()
+            .flat_map(|row| row.failures.iter().map(move |why| (row, why)))
             .map(|(row, why)| format!("{}: {}, {why}", scenario.id, row.subject))
             .collect()
     }
@@ -229,12 +229,15 @@ impl Results {
         text += &format!("| |{} verified |\n", titles.collect::<String>());
         text += &format!("|---|{}---|\n", "---|".repeat(columns.len()));
         for row in &measured.rows {
-            let cells = columns.iter().map(|metric| {
-                let spread = row.values(*metric);
-                let cell = spread.map_or_else(String::new, |spread| format_spread(*metric, spread));
-                format!(" {cell} |")
-            });
-            let cells: String = cells.collect();
+            let cells: String = columns
+                .iter()
+                .map(|metric| {
+                    let spread = row.values(*metric);
+                    let cell =
+                        spread.map_or_else(String::new, |spread| format_spread(*metric, spread));
+                    format!(" {cell} |")
+                })
+                .collect();
             text += &format!("| {} |{cells} {} |\n", row.subject, verified(row));
         }
         let runs = match measured.runs {

@@ -235,8 +235,12 @@ impl MachineTime {
         let all = stat.lines().next().context("/proc/stat is empty")?;
         // user nice system idle iowait irq softirq steal. The later columns are included in the
         // first two.
-        let ticks = all.split_whitespace().skip(1).take(8).map(str::parse);
-        let ticks: Vec<f64> = ticks.collect::<Result<_, _>>()?;
+        let ticks: Vec<f64> = all
+            .split_whitespace()
+            .skip(1)
+            .take(8)
+            .map(str::parse)
+            .collect::<Result<_, _>>()?;
         Ok(MachineTime {
             stolen: *ticks.get(7).context("no stolen time in /proc/stat")?,
             all: ticks.iter().sum(),

@@ -91,15 +91,18 @@ impl Rounds {
     }
 
     fn row(&mut self, subject: &str) -> &mut Row {
-        let index = self.rows.iter().position(|row| row.subject == subject);
-        let index = index.unwrap_or_else(|| {
-            let subject = subject.to_owned();
-            self.rows.push(Row {
-                subject,
-                ..Row::default()
+        let index = self
+            .rows
+            .iter()
+            .position(|row| row.subject == subject)
+            .unwrap_or_else(|| {
+                let subject = subject.to_owned();
+                self.rows.push(Row {
+                    subject,
+                    ..Row::default()
+                });
+                self.rows.len() - 1
             });
-            self.rows.len() - 1
-        });
         &mut self.rows[index]
     }
 }
@@ -120,18 +123,22 @@ pub(crate) fn catch_panic<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
 }
 
 fn panic_message(panic: &(dyn Any + Send)) -> String {
-    let text = panic.downcast_ref::<&str>().map(ToString::to_string);
-    text.or_else(|| panic.downcast_ref::<String>().cloned())
+    panic
+        .downcast_ref::<&str>()
+        .map(ToString::to_string)
+        .or_else(|| panic.downcast_ref::<String>().cloned())
         .unwrap_or_else(|| "a panic".to_owned())
 }
 
 /// Formats an error as one line for a table cell.
 fn reason(error: &Error) -> String {
-    let causes = error.chain().map(|cause| {
-        let text = cause.to_string();
-        text.lines().next().unwrap_or_default().to_owned()
-    });
-    let causes: Vec<String> = causes.collect();
+    let causes: Vec<String> = error
+        .chain()
+        .map(|cause| {
+            let text = cause.to_string();
+            text.lines().next().unwrap_or_default().to_owned()
+        })
+        .collect();
     let line = causes.join(": ").replace('|', "/");
     line.chars().take(REASON_MAX).collect()
 }

@@ -88,14 +88,16 @@ impl Kubernetes {
     /// Gets a resource. Panics if it does not exist.
     pub async fn get<K: Object>(&self, namespace: &str, name: &str) -> K {
         let api = self.api::<K>(namespace);
-        let found = self.with_retries(async || api.get(name).await).await;
-        found.unwrap_or_else(|error| panic!("getting {name}: {error}"))
+        self.with_retries(async || api.get(name).await)
+            .await
+            .unwrap_or_else(|error| panic!("getting {name}: {error}"))
     }
 
     /// Gets a resource if it exists.
     pub async fn find<K: Object>(&self, namespace: &str, name: &str) -> Option<K> {
         let api = self.api::<K>(namespace);
-        let found = self.with_retries(async || api.get_opt(name).await).await;
-        found.unwrap_or_else(|error| panic!("getting {name}: {error}"))
+        self.with_retries(async || api.get_opt(name).await)
+            .await
+            .unwrap_or_else(|error| panic!("getting {name}: {error}"))
     }
 }

@@ -48,8 +48,11 @@ impl Kubernetes {
     pub async fn secret(&self, cluster: &str) -> BTreeMap<String, String> {
         let name = headwater_crds::internal_secret_name(cluster);
         let secret: Secret = self.get(NAMESPACE, &name).await;
-        let data = secret.data.into_iter().flatten();
-        data.map(|(key, value)| (key, String::from_utf8_lossy(&value.0).into_owned()))
+        secret
+            .data
+            .into_iter()
+            .flatten()
+            .map(|(key, value)| (key, String::from_utf8_lossy(&value.0).into_owned()))
             .collect()
     }
 }

@@ -27,8 +27,9 @@ impl Kubernetes {
 
     /// Returns the size of the image archive.
     pub fn image_bytes(&self) -> u64 {
-        let metadata = std::fs::metadata(&self.settings.archive);
-        metadata.expect("the archive is there").len()
+        std::fs::metadata(&self.settings.archive)
+            .expect("the archive is there")
+            .len()
     }
 
     /// Creates an empty namespace, removing anything left by an earlier run.

@@ -74,8 +74,8 @@ pub fn headwater(home: &Path, arguments: &[&str]) -> CommandOutput {
 /// Runs a command to completion without blocking the runtime's other tasks.
 pub(super) fn run(command: &mut Command) -> CommandOutput {
     let description = format!("{command:?}");
-    let output = tokio::task::block_in_place(|| command.output());
-    let output = output.unwrap_or_else(|error| panic!("{description} cannot be run: {error}"));
+    let output = tokio::task::block_in_place(|| command.output())
+        .unwrap_or_else(|error| panic!("{description} cannot be run: {error}"));
     CommandOutput {
         command_line: description,
         output,

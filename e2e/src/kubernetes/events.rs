@@ -19,8 +19,9 @@ impl Kubernetes {
         let params = ListParams::default().fields(&fields);
         let api = self.api::<Event>(namespace);
         let events = self.with_retries(async || api.list(&params).await).await;
-        let events = events.expect("events can be listed").items;
         events
+            .expect("events can be listed")
+            .items
             .into_iter()
             .map(|event| event.message.unwrap_or_default())
             .collect()

@@ -55,8 +55,8 @@ fn tar(files: &[(&str, &[u8], u32)]) -> Vec<u8> {
         header.set_size(content.len() as u64);
         header.set_mode(*mode);
         header.set_mtime(0);
-        let appended = tar.append_data(&mut header, path, *content);
-        appended.expect("writing to memory cannot fail");
+        tar.append_data(&mut header, path, *content)
+            .expect("writing to memory cannot fail");
     }
     tar.into_inner().expect("writing to memory cannot fail")
 }

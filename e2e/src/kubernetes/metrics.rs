@@ -75,20 +75,25 @@ impl Counters {
     }
 
     fn select(&self, name: &str, matches: impl Fn(&str) -> bool) -> f64 {
-        let chosen = self.0.iter().filter(|(key, _)| {
-            let (family, labels) = key.split_once('{').unwrap_or((key, ""));
-            family == name && matches(labels)
-        });
-        chosen.map(|(_, value)| value).sum()
+        self.0
+            .iter()
+            .filter(|(key, _)| {
+                let (family, labels) = key.split_once('{').unwrap_or((key, ""));
+                family == name && matches(labels)
+            })
+            .map(|(_, value)| value)
+            .sum()
     }
 
     /// Returns the increase of each counter that changed since `before`, ordered by name.
     pub fn since(&self, before: &Counters) -> Vec<(String, f64)> {
-        let grown = self.0.iter().filter_map(|(name, value)| {
-            let old = before.0.get(name).copied().unwrap_or_default();
-            (*value != old).then(|| (name.clone(), value - old))
-        });
-        grown.collect()
+        self.0
+            .iter()
+            .filter_map(|(name, value)| {
+                let old = before.0.get(name).copied().unwrap_or_default();
+                (*value != old).then(|| (name.clone(), value - old))
+            })
+            .collect()
     }
 }
 

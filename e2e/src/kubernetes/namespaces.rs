@@ -50,8 +50,11 @@ impl Kubernetes {
 
     /// Panics if the namespace exists and was not created by a test.
     pub(super) async fn reject_foreign_namespace(&self, name: &str) {
-        let found = self.cluster_api::<Namespace>().get_opt(name).await;
-        let found = found.expect("namespaces can be read");
+        let found = self
+            .cluster_api::<Namespace>()
+            .get_opt(name)
+            .await
+            .expect("namespaces can be read");
         assert!(
             found.is_none_or(|it| it.labels().contains_key(TEST_LABEL)),
             "the tests would delete the namespace {name}, which they did not create: use another cluster"
@@ -59,8 +62,11 @@ impl Kubernetes {
     }
 
     pub async fn namespace_exists(&self, name: &str) -> bool {
-        let found = self.cluster_api::<Namespace>().get_opt(name).await;
-        found.expect("namespaces can be read").is_some()
+        self.cluster_api::<Namespace>()
+            .get_opt(name)
+            .await
+            .expect("namespaces can be read")
+            .is_some()
     }
 
     /// Deletes a namespace and waits until it is gone. A missing namespace is not an error.

@@ -59,10 +59,10 @@ pub(super) fn content_tag(archive: &Path) -> String {
     let output = tar.output().expect("tar runs");
     let manifest: Value = serde_json::from_slice(&output.stdout).expect("a docker-archive");
     let tags = manifest[0]["RepoTags"].as_array().expect("it has tags");
-    let tags = tags
-        .iter()
-        .filter_map(|name| name.as_str()?.rsplit_once(':'));
-    let mut tags = tags.map(|(_, tag)| tag);
-    let found = tags.find(|tag| tag.contains('-'));
-    found.expect("the archive has a content tag").to_owned()
+    tags.iter()
+        .filter_map(|name| name.as_str()?.rsplit_once(':'))
+        .map(|(_, tag)| tag)
+        .find(|tag| tag.contains('-'))
+        .expect("the archive has a content tag")
+        .to_owned()
 }

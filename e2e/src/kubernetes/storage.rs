@@ -23,8 +23,11 @@ impl Kubernetes {
     /// Creates a copy of the default StorageClass with the given expansion setting.
     pub async fn storage_class(&self, name: &str, expansion: Expansion) {
         let api = self.cluster_api::<StorageClass>();
-        let classes = api.list(&ListParams::default()).await;
-        let classes = classes.expect("StorageClasses can be listed").items;
+        let classes = api
+            .list(&ListParams::default())
+            .await
+            .expect("StorageClasses can be listed")
+            .items;
         let is_default = |class: &StorageClass| {
             let annotation = class.annotations().get(IS_DEFAULT);
             annotation.is_some_and(|annotation| annotation == "true")
@@ -39,8 +42,9 @@ impl Kubernetes {
         };
         class.allow_volume_expansion = Some(expansion == Expansion::Allowed);
         self.delete_storage_class(name).await;
-        let created = api.create(&PostParams::default(), &class).await;
-        created.expect("a StorageClass can be made");
+        api.create(&PostParams::default(), &class)
+            .await
+            .expect("a StorageClass can be made");
     }
 
     /// Deletes a StorageClass that a test created.

@@ -35,8 +35,9 @@ impl Kubernetes {
             bucket: "tier",
         };
         let manifests = storage.manifests(&image.reference);
-        let applied = self.apply(NAMESPACE, &manifests).await;
-        applied.expect("restricted Pod Security allows it");
+        self.apply(NAMESPACE, &manifests)
+            .await
+            .expect("restricted Pod Security allows it");
         self.available(NAME).await;
         storage
     }

@@ -69,8 +69,10 @@ impl Kubernetes {
             }
             response => Some(response),
         };
-        let response = API_RETRY.try_until("the API server responds", poll).await;
-        response.unwrap_or_else(|_| Err(last_error.expect("a timeout follows an error")))
+        API_RETRY
+            .try_until("the API server responds", poll)
+            .await
+            .unwrap_or_else(|_| Err(last_error.expect("a timeout follows an error")))
     }
 
     /// Polls until the closure returns `Some`.

@@ -142,8 +142,8 @@ async fn freeze(
 
 /// The process state as reported by `/proc`.
 fn process_state(broker: &Broker) -> String {
-    let status = std::fs::read_to_string(format!("/proc/{}/status", broker.pid()));
-    let status = status.expect("it is alive");
+    let status =
+        std::fs::read_to_string(format!("/proc/{}/status", broker.pid())).expect("it is alive");
     let state = status.lines().find_map(|line| line.strip_prefix("State:"));
     state.expect("each process has a state").trim().to_owned()
 }

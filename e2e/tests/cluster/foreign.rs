@@ -33,8 +33,10 @@ async fn brokers_of_another_cluster_are_rejected() {
     set(&mut options, "listen.internal", &address);
     let _second = Broker::start_with(options);
     let admin = first.client().await.admin();
-    let created = admin.create_topic("new", 1, TopicConfig::default(), false);
-    created.await.unwrap();
+    admin
+        .create_topic("new", 1, TopicConfig::default(), false)
+        .await
+        .unwrap();
     let term = admin.quorum().await.unwrap().term;
 
     signal_all(&old, Signal::CONT);

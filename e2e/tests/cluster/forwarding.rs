@@ -23,8 +23,10 @@ async fn producing_through_both_followers_does_not_deadlock() {
     let (brokers, _secret) = start_cluster((0..3).map(options));
     await_voters(&brokers[0], &[1, 2, 3]).await;
     let admin = brokers[0].client().await.admin();
-    let created = admin.create_topic("t", 1, TopicConfig::default(), false);
-    created.await.unwrap();
+    admin
+        .create_topic("t", 1, TopicConfig::default(), false)
+        .await
+        .unwrap();
     let partition = async || admin.list_partitions("t").await.unwrap().remove(0);
     WAIT.until("all replicas are in sync", async || {
         partition().await.in_sync_replicas.len() == 3

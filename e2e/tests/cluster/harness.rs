@@ -133,8 +133,10 @@ impl Cluster {
                 let known: Vec<_> = topics.into_iter().flat_map(|it| it.partitions).collect();
                 observe(known, |known| {
                     led.iter().all(|led| {
-                        let mut same = known.iter().filter(|it| it.partition == led.partition);
-                        same.any(|it| led.leader_epoch < it.leader_epoch)
+                        known
+                            .iter()
+                            .filter(|it| it.partition == led.partition)
+                            .any(|it| led.leader_epoch < it.leader_epoch)
                     })
                 })
             },

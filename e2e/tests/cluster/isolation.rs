@@ -84,8 +84,12 @@ async fn start(is_open: watch::Receiver<bool>) -> (Vec<Broker>, tempfile::TempDi
 
 async fn leaders(client: &Client) -> Vec<i32> {
     let metadata = client.admin().metadata(&["t"]).await.unwrap();
-    let partitions = metadata.topics.iter().flat_map(|it| &it.partitions);
-    partitions.map(|it| it.leader).collect()
+    metadata
+        .topics
+        .iter()
+        .flat_map(|it| &it.partitions)
+        .map(|it| it.leader)
+        .collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -149,8 +153,10 @@ async fn create_topic(client: &Client) -> usize {
         brokers.iter().all(|it| it.state() != BrokerState::Fenced)
     })
     .await;
-    let created = admin.create_topic("t", PARTITIONS, TopicConfig::default(), false);
-    created.await.unwrap();
+    admin
+        .create_topic("t", PARTITIONS, TopicConfig::default(), false)
+        .await
+        .unwrap();
     let leaders = leaders(client).await;
     leaders.iter().position(|leader| *leader == 3).unwrap()
 }

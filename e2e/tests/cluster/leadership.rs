@@ -56,8 +56,10 @@ async fn broker_with_a_full_disk_transfers_leadership_and_rejoins() {
         start_cluster([BrokerOptions::default(), BrokerOptions::default(), small]);
     let client = brokers[0].client().await;
     let (admin, config) = (client.admin(), TopicConfig::default());
-    let created = admin.create_topic(TOPIC, Cluster::PARTITIONS, config, false);
-    created.await.unwrap();
+    admin
+        .create_topic(TOPIC, Cluster::PARTITIONS, config, false)
+        .await
+        .unwrap();
     wait_for_all(&client, "in sync", is_in_sync).await;
     let mut history = History::default();
     append_to_each(&client, &mut history, "before").await;

@@ -58,8 +58,9 @@ async fn send(
     mut rng: StdRng,
     stopped: watch::Receiver<bool>,
 ) -> Checker {
-    let producer = client.producer(ProducerConfig::new());
-    let producer = producer.expect("the defaults work");
+    let producer = client
+        .producer(ProducerConfig::new())
+        .expect("the defaults work");
     let keys: Vec<String> = (0..KEYS).map(|key| format!("{sender}-{key}")).collect();
     let mut next = [0; KEYS];
     let mut checker = Checker::default();

@@ -28,9 +28,12 @@ pub(crate) fn set(options: &mut BrokerOptions, key: &str, value: &str) {
 }
 
 fn internal_address(broker: &Broker) -> &str {
-    let mut settings = broker.options().settings.iter();
-    let address = settings.find_map(|it| it.strip_prefix("listen.internal="));
-    address.unwrap()
+    broker
+        .options()
+        .settings
+        .iter()
+        .find_map(|it| it.strip_prefix("listen.internal="))
+        .unwrap()
 }
 
 fn change_internal_port(broker: &mut Broker) {

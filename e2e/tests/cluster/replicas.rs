@@ -54,8 +54,10 @@ fn records(directory: &Path) -> (String, Box<dyn Read>) {
         .filter(|path| path.extension().is_some_and(|extension| extension == "log"))
         .collect();
     segments.sort();
-    let first = segments.first().and_then(|path| path.file_stem());
-    let first = first.map(|name| name.to_string_lossy().into_owned());
+    let first = segments
+        .first()
+        .and_then(|path| path.file_stem())
+        .map(|name| name.to_string_lossy().into_owned());
     let mut bytes: Box<dyn Read> = Box::new(io::empty());
     for path in segments {
         bytes = Box::new(bytes.chain(fs::File::open(path).expect("a segment can be opened")));

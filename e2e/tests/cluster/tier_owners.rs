@@ -11,9 +11,12 @@ fn brokers_that_restart_after_a_decommission_keep_the_tier() {
     let url = format!("tier.url=fs://{}", tier.path().display());
     let (mut brokers, _secret) = start(2, &[&url]);
     let owners = || {
-        let clusters = std::fs::read_dir(tier.path()).unwrap().flatten();
-        let owners = clusters.flat_map(|cluster| std::fs::read_dir(cluster.path().join("owner")));
-        owners.flatten().count()
+        std::fs::read_dir(tier.path())
+            .unwrap()
+            .flatten()
+            .flat_map(|cluster| std::fs::read_dir(cluster.path().join("owner")))
+            .flatten()
+            .count()
     };
     WAIT.until_blocking("the tier has two owners", || {
         observe(owners(), |owners| *owners == 2)

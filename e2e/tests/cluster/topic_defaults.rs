@@ -9,8 +9,11 @@ const DIFFER: &str = "TOPIC_DEFAULTS_DIFFER";
 
 fn keeps_forever(broker: &Broker) -> bool {
     let topic = run(broker, "topic describe t");
-    let retention = topic.lines().find(|line| line.contains("retention"));
-    retention.expect(&topic).contains("forever")
+    topic
+        .lines()
+        .find(|line| line.contains("retention"))
+        .expect(&topic)
+        .contains("forever")
 }
 
 #[test]

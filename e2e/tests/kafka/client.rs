@@ -79,16 +79,17 @@ impl KafkaClient {
     pub(crate) fn records(&self, numbers: Range<u32>) -> Vec<InputRecord> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
         let an_hour_ago = i64::try_from(now.as_millis()).unwrap() - 3_600_000;
-        let records = numbers.map(|number| InputRecord {
-            partition: number % PARTITIONS,
-            timestamp: self
-                .supports_timestamps
-                .then_some(an_hour_ago + i64::from(number)),
-            key: format!("key-{number}"),
-            value: Some(format!("value {number}")),
-            headers: BTreeMap::new(),
-        });
-        records.collect()
+        numbers
+            .map(|number| InputRecord {
+                partition: number % PARTITIONS,
+                timestamp: self
+                    .supports_timestamps
+                    .then_some(an_hour_ago + i64::from(number)),
+                key: format!("key-{number}"),
+                value: Some(format!("value {number}")),
+                headers: BTreeMap::new(),
+            })
+            .collect()
     }
 
     /// Starts a step.

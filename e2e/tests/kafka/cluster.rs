@@ -53,8 +53,10 @@ impl Cluster {
 
     pub(crate) async fn create_topic(&self) {
         let admin = self.client.admin();
-        let created = admin.create_topic(TOPIC, PARTITIONS, TopicConfig::default(), false);
-        created.await.unwrap();
+        admin
+            .create_topic(TOPIC, PARTITIONS, TopicConfig::default(), false)
+            .await
+            .unwrap();
         self.wait_until_in_sync().await;
     }
 
@@ -102,10 +104,13 @@ impl Cluster {
 
     /// Returns the group's committed offsets, once a coordinator responds.
     pub(crate) async fn committed(&self) -> Vec<u64> {
-        let offsets = WAIT.until("a coordinator responds", async || {
+        WAIT.until("a coordinator responds", async || {
             self.client.admin().group_offsets(GROUP).await
-        });
-        offsets.await.iter().map(|it| it.offset as u64).collect()
+        })
+        .await
+        .iter()
+        .map(|it| it.offset as u64)
+        .collect()
     }
 
     pub(crate) async fn wait_until_stable(&self, members: i32) -> Group {

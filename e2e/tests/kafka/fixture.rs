@@ -67,8 +67,10 @@ impl Fixture {
             ..Default::default()
         };
         let admin = client.admin();
-        let created = admin.create_topic(TOPIC, PARTITIONS, config, false);
-        created.await.unwrap();
+        admin
+            .create_topic(TOPIC, PARTITIONS, config, false)
+            .await
+            .unwrap();
         Fixture {
             broker,
             others,
@@ -79,8 +81,12 @@ impl Fixture {
 
     /// The logs of all brokers.
     pub(crate) fn logs(&self) -> String {
-        let others = self.others.iter().flat_map(|(brokers, _)| brokers);
-        others.chain([&self.broker]).map(Broker::log).collect()
+        self.others
+            .iter()
+            .flat_map(|(brokers, _)| brokers)
+            .chain([&self.broker])
+            .map(Broker::log)
+            .collect()
     }
 
     /// Produces records with a client, and returns them as they must be read back.
@@ -121,30 +127,36 @@ impl Fixture {
                 }
             }
         }
-        let stored = input.iter().map(|input| {
-            let position = positions.get(&input.key);
-            let position = position.unwrap_or_else(|| panic!("{} has no response", input.key));
-            let Some(read) = all.remove(position) else {
-                panic!("{} is lost, or shares {position:?}", input.key);
-            };
-            let expected = ConsumedRecord {
-                partition: input.partition,
-                offset: read.offset,
-                timestamp: input.timestamp.unwrap_or(read.timestamp),
-                key: input.key.clone(),
-                value: input.value.clone(),
-                headers: input.headers.clone(),
-            };
-            assert!(read == expected, "{} is not as it was sent", input.key);
-            read
-        });
-        stored.collect()
+        input
+            .iter()
+            .map(|input| {
+                let position = positions
+                    .get(&input.key)
+                    .unwrap_or_else(|| panic!("{} has no response", input.key));
+                let Some(read) = all.remove(position) else {
+                    panic!("{} is lost, or shares {position:?}", input.key);
+                };
+                let expected = ConsumedRecord {
+                    partition: input.partition,
+                    offset: read.offset,
+                    timestamp: input.timestamp.unwrap_or(read.timestamp),
+                    key: input.key.clone(),
+                    value: input.value.clone(),
+                    headers: input.headers.clone(),
+                };
+                assert!(read == expected, "{} is not as it was sent", input.key);
+                read
+            })
+            .collect()
     }
 
     /// Reads all records of the topic with Headwater's own client.
     pub(crate) async fn read_all(&self) -> Vec<ConsumedRecord> {
-        let all = read_all(&self.client, TOPIC).await;
-        all.into_iter().map(to_consumed).collect()
+        read_all(&self.client, TOPIC)
+            .await
+            .into_iter()
+            .map(to_consumed)
+            .collect()
     }
 }
 

@@ -49,10 +49,11 @@ async fn stops_and_kills_cause_no_loss_no_duplicate_and_no_rebalance() {
         // Each member has one of the two partitions.
         for member in &mut members {
             let read: Vec<ConsumedRecord> = member.take(records.len() / 2).await;
-            let sent = records
+            let sent: Vec<_> = records
                 .iter()
-                .filter(|it| it.partition == read[0].partition);
-            let sent: Vec<_> = sent.map(|it| &it.key).collect();
+                .filter(|it| it.partition == read[0].partition)
+                .map(|it| &it.key)
+                .collect();
             assert_eq!(read.iter().map(|it| &it.key).collect::<Vec<_>>(), sent);
         }
     }
@@ -65,8 +66,10 @@ async fn stops_and_kills_cause_no_loss_no_duplicate_and_no_rebalance() {
 async fn one_member_reads_and_commits_1500_partitions() {
     let cluster = Cluster::start().await;
     let admin = cluster.client.admin();
-    let created = admin.create_topic("wide", 1_500, TopicConfig::default(), false);
-    created.await.unwrap();
+    admin
+        .create_topic("wide", 1_500, TopicConfig::default(), false)
+        .await
+        .unwrap();
     let mut records = LIBRDKAFKA.records(0..1_500);
     for (partition, record) in (0..).zip(&mut records) {
         record.partition = partition;

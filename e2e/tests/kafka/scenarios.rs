@@ -73,8 +73,10 @@ pub(crate) async fn a_record_over_the_limit_is_rejected(client: &KafkaClient) {
     const STRICT: &str = "strict";
     let fixture = Fixture::new().await;
     let (admin, limits) = (fixture.client.admin(), TopicConfig::default());
-    let created = admin.create_topic(STRICT, PARTITIONS, limits, false);
-    created.await.unwrap();
+    admin
+        .create_topic(STRICT, PARTITIONS, limits, false)
+        .await
+        .unwrap();
     let mut records = client.records(0..1);
     // Larger than the topic's default limit, but within the clients' limits.
     records[0].value = Some("x".repeat(3 << 19));
@@ -119,8 +121,12 @@ pub(crate) async fn a_leaving_members_partitions_are_reassigned(client: &KafkaCl
     traffic.spawn(async move {
         for partition in (0..PARTITIONS).cycle() {
             let record = ProducerRecord::new(TOPIC, "x").key("x");
-            let sent = producer.send(record.partition(partition)).await;
-            sent.unwrap().await.unwrap();
+            producer
+                .send(record.partition(partition))
+                .await
+                .unwrap()
+                .await
+                .unwrap();
             // Slow enough for a client that commits every record to keep up.
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
@@ -134,10 +140,10 @@ pub(crate) async fn a_leaving_members_partitions_are_reassigned(client: &KafkaCl
     assert_eq!(group("1").finish::<ConsumedRecord>().await.len(), 1);
     // The remaining member resumes both partitions, including the one that was revoked from it.
     let partitions = fixture.client.admin().list_partitions(TOPIC).await.unwrap();
-    let ends = partitions
+    let mut ends: BTreeMap<_, _> = partitions
         .iter()
-        .map(|it| (it.partition as u32, it.high_watermark as u64));
-    let mut ends: BTreeMap<_, _> = ends.collect();
+        .map(|it| (it.partition as u32, it.high_watermark as u64))
+        .collect();
     let deadline = Instant::now() + TIMEOUT;
     while !ends.is_empty() {
         assert!(Instant::now() < deadline, "it does not reach {ends:?}");
@@ -208,8 +214,10 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
     assert_eq!(read.len(), sent.len());
     for partition in 0..PARTITIONS {
         let [read, stored] = [&read, &stored].map(|records| {
-            let records = records.iter().filter(|it| it.partition == partition);
-            records.collect::<Vec<_>>()
+            records
+                .iter()
+                .filter(|it| it.partition == partition)
+                .collect::<Vec<_>>()
         });
         assert!(stored.starts_with(&read), "{partition} is read differently");
     }
@@ -227,8 +235,10 @@ pub(crate) async fn a_producer_survives_a_recreated_topic(client: &KafkaClient) 
 
     let admin = fixture.client.admin();
     admin.delete_topic(TOPIC, None).await.unwrap();
-    let created = admin.create_topic(TOPIC, PARTITIONS, TopicConfig::default(), false);
-    created.await.unwrap();
+    admin
+        .create_topic(TOPIC, PARTITIONS, TopicConfig::default(), false)
+        .await
+        .unwrap();
     step.send(&after);
     let sent = fixture.assert_stored(&after, step.finish().await).await;
     assert_eq!(sorted(fixture.read_all().await), sorted(sent));

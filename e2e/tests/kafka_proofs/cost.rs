@@ -84,8 +84,11 @@ fn sent(producer: &Job) -> u64 {
 /// User and system time of a process: fields 14 and 15 of proc_pid_stat(5), in ticks of 10 ms.
 fn cpu_us(pid: u32) -> f64 {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
-    let ticks = stat.split(' ').skip(13).take(2);
-    ticks.map(|it| it.parse::<f64>().unwrap() * 10_000.0).sum()
+    stat.split(' ')
+        .skip(13)
+        .take(2)
+        .map(|it| it.parse::<f64>().unwrap() * 10_000.0)
+        .sum()
 }
 
 fn peak_resident_mib(pid: u32) -> u64 {

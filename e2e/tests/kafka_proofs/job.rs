@@ -157,15 +157,15 @@ pub(crate) fn topic_settings(bootstrap: &str) -> BTreeMap<String, Vec<String>> {
         "kafka.admin.ConfigCommand --describe --entity-type topics",
     );
     let output = Job::start(command.args(["--bootstrap-server", bootstrap]), "").finish();
-    let topics = output
+    output
         .split("Dynamic configs for topic ")
         .filter_map(|block| {
             let mut first_words = block.lines().filter_map(|it| it.split_whitespace().next());
             let topic = first_words.next()?.to_owned();
             let settings: Vec<String> = first_words.map(str::to_owned).collect();
             (!settings.is_empty()).then_some((topic, settings))
-        });
-    topics.collect()
+        })
+        .collect()
 }
 
 /// One line for each number.

@@ -79,8 +79,10 @@ fn topics_arrive_with_their_records_and_settings() {
     let headwater = Headwater::start(&["topics.auto_create=true"]);
     let (old, new) = (&apache.bootstrap, &headwater.bootstrap);
     let topics = SETTINGS.map(|setting| format!("orders-{}", setting.split('=').next().unwrap()));
-    let definitions = topics.iter().zip(SETTINGS);
-    let definitions = definitions.map(|(topic, setting)| format!("{topic} {setting}\n"));
+    let definitions = topics
+        .iter()
+        .zip(SETTINGS)
+        .map(|(topic, setting)| format!("{topic} {setting}\n"));
     create_topics(old, &definitions.collect::<String>());
     for topic in &topics {
         // A compacted topic requires keys.

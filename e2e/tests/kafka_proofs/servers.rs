@@ -34,14 +34,16 @@ impl Headwater {
     /// The sum of a group's committed offsets; 0 if there is no such group.
     #[tokio::main(flavor = "current_thread")]
     pub(crate) async fn committed(&self, group: &str) -> i64 {
-        let offsets = self
-            .broker
+        self.broker
             .client()
             .await
             .admin()
             .group_offsets(group)
-            .await;
-        offsets.unwrap_or_default().iter().map(|it| it.offset).sum()
+            .await
+            .unwrap_or_default()
+            .iter()
+            .map(|it| it.offset)
+            .sum()
     }
 
     pub(crate) fn kill_and_restart(&mut self) {

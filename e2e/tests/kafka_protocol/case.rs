@@ -28,8 +28,11 @@ pub(crate) fn cases(api: &Api) -> Vec<Case> {
     let mut cases = Vec::new();
     for template in &api.spec.requests {
         let versions = template.versions.as_ref().unwrap_or(&api.spec.versions);
-        let prefix = template.name.as_ref().map(|name| format!("{name}, "));
-        let prefix = prefix.unwrap_or_default();
+        let prefix = template
+            .name
+            .as_ref()
+            .map(|name| format!("{name}, "))
+            .unwrap_or_default();
         for version in versions.iter() {
             for &state in &template.states {
                 let bodies = bodies(api, template, version, state).into_iter();
@@ -112,8 +115,10 @@ fn boundary_values(field: &Field, version: i16, valid: &Value) -> Vec<Mutation> 
         Type::Bytes => direct.extend([("empty", json!("")), ("unknown", json!("ffffff"))]),
         Type::Uuid => direct.extend([("zero", json!(NIL_UUID)), ("unknown", json!("$unknown_id"))]),
         Type::Array(element) => {
-            let first = valid.get(0).cloned();
-            let first = first.unwrap_or_else(|| element.default(version));
+            let first = valid
+                .get(0)
+                .cloned()
+                .unwrap_or_else(|| element.default(version));
             direct.extend([("empty", json!([])), ("repeated", json!([first, first]))]);
             for (change, value) in boundary_values(&element, version, &first) {
                 let mut items = valid.as_array().cloned().unwrap_or_default();
@@ -127,7 +132,10 @@ fn boundary_values(field: &Field, version: i16, valid: &Value) -> Vec<Mutation> 
             nested.extend(changed.map(|(change, value)| (format!(".{change}"), value)));
         }
     }
-    let direct = direct.into_iter().filter(|(_, value)| value != valid);
-    let direct = direct.map(|(name, value)| (format!(" {name}"), value));
-    direct.chain(nested).collect()
+    direct
+        .into_iter()
+        .filter(|(_, value)| value != valid)
+        .map(|(name, value)| (format!(" {name}"), value))
+        .chain(nested)
+        .collect()
 }

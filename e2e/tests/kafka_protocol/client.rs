@@ -48,8 +48,9 @@ impl Client {
 
     /// Takes the idle connection to a broker, or opens one.
     pub(crate) fn take(&mut self, broker: i64) -> Connection {
-        let idle = self.connections.remove(&broker);
-        idle.unwrap_or_else(|| self.connect(broker))
+        self.connections
+            .remove(&broker)
+            .unwrap_or_else(|| self.connect(broker))
     }
 
     pub(crate) fn put_back(&mut self, broker: i64, connection: Connection) {

@@ -126,8 +126,11 @@ impl Comparison {
 
 fn matchers(permitted: &[PermittedDifference]) -> impl Iterator<Item = ((usize, usize), &Matcher)> {
     permitted.iter().enumerate().flat_map(|(entry, permitted)| {
-        let matchers = permitted.matches.iter().enumerate();
-        matchers.map(move |(index, matcher)| ((entry, index), matcher))
+        permitted
+            .matches
+            .iter()
+            .enumerate()
+            .map(move |(index, matcher)| ((entry, index), matcher))
     })
 }
 

@@ -31,8 +31,9 @@ use crate::comparison::{Comparison, permitted};
 use crate::runner::{Observations, Runner};
 
 fn selected() -> Vec<&'static Api> {
-    let names = std::env::var("HEADWATER_APIS").ok();
-    let names: Option<Vec<_>> = names.map(|it| it.split(',').map(Api::named).collect());
+    let names: Option<Vec<_>> = std::env::var("HEADWATER_APIS")
+        .ok()
+        .map(|it| it.split(',').map(Api::named).collect());
     names.unwrap_or_else(|| APIS.iter().collect())
 }
 
@@ -90,8 +91,9 @@ fn assert_every_advertised_version_has_cases(ports: &[u16]) {
         let versions = number("MinVersion").max(oldest)..=number("MaxVersion");
         (number("ApiKey"), versions.collect())
     });
-    let tested = APIS.iter();
-    let tested = tested.map(|api| (api.request.api_key, api.spec.versions.iter().collect()));
+    let tested = APIS
+        .iter()
+        .map(|api| (api.request.api_key, api.spec.versions.iter().collect()));
     let advertised: BTreeMap<i16, Vec<i16>> = advertised.collect();
     assert_eq!(advertised, tested.collect(), "versions by API key");
 }

@@ -68,8 +68,11 @@ impl Normalizer<'_> {
             "ApiKeys" => Some("ApiKey"),
             _ => None,
         };
-        let items = items.iter().filter(|item| self.belongs_to_case(item));
-        let mut items: Vec<_> = items.map(|it| self.fields(&element.fields, it)).collect();
+        let mut items: Vec<_> = items
+            .iter()
+            .filter(|item| self.belongs_to_case(item))
+            .map(|it| self.fields(&element.fields, it))
+            .collect();
         items.sort_by_key(|item| json!(item).to_string());
         let mut observation = Observation::new();
         if key.is_none() && !items.is_empty() {
@@ -97,6 +100,7 @@ pub(crate) fn prefixed(
     prefix: &str,
     observation: Observation,
 ) -> impl Iterator<Item = (String, Value)> {
-    let entries = observation.into_iter();
-    entries.map(move |(path, value)| (format!("{prefix}{path}"), value))
+    observation
+        .into_iter()
+        .map(move |(path, value)| (format!("{prefix}{path}"), value))
 }

@@ -5,8 +5,9 @@ pub(crate) fn matches(pattern: &str, text: &str) -> bool {
     pattern.split('|').any(|one| match one.split_once('*') {
         None => one == text,
         Some((head, rest)) => text.strip_prefix(head).is_some_and(|tail| {
-            let mut tails = (0..=tail.len()).filter_map(|start| tail.get(start..));
-            tails.any(|tail| matches(rest, tail))
+            (0..=tail.len())
+                .filter_map(|start| tail.get(start..))
+                .any(|tail| matches(rest, tail))
         }),
     })
 }

@@ -88,8 +88,11 @@ impl Runner {
         let observations: Observations = std::thread::scope(|scope| {
             let queues = queues.into_values();
             let threads: Vec<_> = queues.map(|it| scope.spawn(|| run_queue(it))).collect();
-            let results = threads.into_iter().map(|thread| thread.join().unwrap());
-            results.flatten().collect()
+            threads
+                .into_iter()
+                .map(|thread| thread.join().unwrap())
+                .flatten()
+                .collect()
         });
         assert_eq!(observations.len(), cases.len(), "names are unique");
         observations

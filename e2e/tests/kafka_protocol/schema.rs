@@ -97,8 +97,9 @@ fn inline(fields: &mut [Field], common: &[CommonStruct]) {
 }
 
 pub(crate) fn in_version(fields: &[Field], version: i16) -> impl Iterator<Item = &Field> {
-    let fields = fields.iter();
-    fields.filter(move |field| field.versions.contains(version))
+    fields
+        .iter()
+        .filter(move |field| field.versions.contains(version))
 }
 
 impl Field {

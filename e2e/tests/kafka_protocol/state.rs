@@ -157,11 +157,10 @@ impl Fixture {
     pub(crate) fn resolve(&mut self, value: &Value) -> Value {
         match value {
             Value::Array(items) => items.iter().map(|it| self.resolve(it)).collect(),
-            Value::Object(fields) => {
-                let fields = fields.iter();
-                let fields = fields.map(|(name, value)| (name.clone(), self.resolve(value)));
-                fields.collect()
-            }
+            Value::Object(fields) => fields
+                .iter()
+                .map(|(name, value)| (name.clone(), self.resolve(value)))
+                .collect(),
             Value::String(text) if text.starts_with('$') => self.value_of(text),
             other => other.clone(),
         }
@@ -188,8 +187,10 @@ impl Fixture {
     /// The placeholder of a string in a response, if the string differs between runs.
     pub(crate) fn placeholder_of(&self, value: &Value) -> Option<&str> {
         let varies = |name: &str| !matches!(name, "$subscription" | "$assignment" | "$instance");
-        let mut bindings = self.bindings.iter().filter(|(name, _)| varies(name));
-        let bound = bindings.find(|(_, bound)| value.is_string() && bound == value);
-        bound.map(|(name, _)| name.as_str())
+        self.bindings
+            .iter()
+            .filter(|(name, _)| varies(name))
+            .find(|(_, bound)| value.is_string() && bound == value)
+            .map(|(name, _)| name.as_str())
     }
 }

@@ -184,8 +184,7 @@ async fn larger_size_grows_the_claim_without_a_restart() {
         .await
         .unwrap();
     let grows = |cluster: &Cluster| {
-        let verdict = cluster.ready_condition();
-        verdict.is_some_and(|ready| {
+        cluster.ready_condition().is_some_and(|ready| {
             let message = "claim data-grown-0 is being expanded from 1Gi to 2Gi";
             ready.reason == Reason::ResizingClaim.as_str() && ready.message.contains(message)
         })
@@ -319,8 +318,7 @@ async fn lost_disk_is_reported_and_never_forms_a_new_cluster() {
     kube.delete::<Secret>(NAMESPACE, "lost-internal").await;
     let is_formed_again = async || {
         let found: Option<Secret> = kube.find(NAMESPACE, "lost-internal").await;
-        let formed = found?.data?.contains_key("formed");
-        formed.then_some(())
+        found?.data?.contains_key("formed").then_some(())
     };
     kube.eventually("the cluster begins anew", is_formed_again)
         .await;

@@ -19,8 +19,9 @@ fn mistyped(secret: &str) -> String {
 async fn immutable_field_that_never_took_effect_can_be_corrected() {
     let kube = Kubernetes::start_shared().await;
     let apply = async |spec: &str| {
-        let applied = kube.apply(NAMESPACE, &cluster("corrected", spec)).await;
-        applied.unwrap();
+        kube.apply(NAMESPACE, &cluster("corrected", spec))
+            .await
+            .unwrap();
     };
     // A nonexistent storage class: the claim never gets a volume.
     apply("{storage: {size: 2Gi, className: e2e-misspelt}}").await;

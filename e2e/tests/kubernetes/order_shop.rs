@@ -36,12 +36,13 @@ async fn an_order_posted_to_one_service_is_saved_by_the_other() {
     let response = post.body(order.to_string()).send().await.unwrap();
     assert!(response.status().is_success(), "{response:?}");
     // This response is read from the database.
-    let saved = kube.eventually("the order is saved", async || {
-        let response = client.get(&orders).send().await.ok()?.text().await.ok()?;
-        let orders: Value = serde_json::from_str(&response).ok()?;
-        Some(orders[0].clone()).filter(Value::is_object)
-    });
-    let saved = saved.await;
+    let saved = kube
+        .eventually("the order is saved", async || {
+            let response = client.get(&orders).send().await.ok()?.text().await.ok()?;
+            let orders: Value = serde_json::from_str(&response).ok()?;
+            Some(orders[0].clone()).filter(Value::is_object)
+        })
+        .await;
     assert_eq!(saved["id"], ID);
     assert_eq!(saved["state"], "confirmed");
 

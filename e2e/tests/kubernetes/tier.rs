@@ -92,8 +92,9 @@ fn topic_name() -> String {
 }
 
 async fn waits_for_its_secret(kube: &Kubernetes, storage: &ObjectStorage, spec: &str) {
-    let applied = kube.apply(NAMESPACE, &cluster("tiered", spec)).await;
-    applied.unwrap();
+    kube.apply(NAMESPACE, &cluster("tiered", spec))
+        .await
+        .unwrap();
     let reason = Reason::TierCredentialsMissing;
     let message = kube.not_ready::<Cluster>(NAMESPACE, "tiered", reason).await;
     eprintln!("{}: {message}", reason.as_str());

@@ -71,12 +71,11 @@ impl Fixture {
     /// Deletes the resource and the topic.
     async fn discard(&self, name: &str) {
         self.delete(name).await;
-        let deleted = self
-            .client
+        self.client
             .admin()
             .delete_topic(&full_name(name), None)
-            .await;
-        deleted.unwrap();
+            .await
+            .unwrap();
     }
 
     async fn await_event(&self, name: &str, reason: &str) -> String {

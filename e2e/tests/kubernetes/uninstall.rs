@@ -84,11 +84,11 @@ async fn reinstalling_the_operator_loses_nothing_and_blocks_no_deletion() {
         released.finalizers()
     );
     assert_deleted_promptly(&kube, NAMESPACE, "dropped-later").await;
-    let stays = client
+    client
         .admin()
         .get_topic(&format!("{NAMESPACE}/dropped-later"))
-        .await;
-    stays.expect("the records stay");
+        .await
+        .expect("the records stay");
 
     let start = Instant::now();
     kube.install();
@@ -159,8 +159,10 @@ async fn unstick_unblocks_deletions_after_a_forced_uninstall() {
 
         let forward = kube.forward(SHARED).await;
         let admin = forward.client().await.admin();
-        let kept = admin.get_topic(&format!("{stuck}/stuck")).await;
-        kept.expect("the records stay");
+        admin
+            .get_topic(&format!("{stuck}/stuck"))
+            .await
+            .expect("the records stay");
         admin
             .delete_topic(&format!("{stuck}/stuck"), None)
             .await

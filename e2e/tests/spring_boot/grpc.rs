@@ -16,13 +16,14 @@ pub(crate) async fn orders_arrive(shop: &Shop) {
     let read = run("java", &["mvn", "--quiet", "exec:java", &argument]);
 
     let of_alice = read.lines().filter(|line| line.contains("alice"));
-    let orders = of_alice.map(|line| {
-        let json = line.find('{').expect("an order is JSON");
-        let order: Value = serde_json::from_str(&line[json..]).expect("an order is JSON");
-        let id = order["id"].as_str().expect("an order has an id").to_owned();
-        Order { id, is_valid: true }
-    });
-    let orders: Vec<Order> = orders.collect();
+    let orders: Vec<Order> = of_alice
+        .map(|line| {
+            let json = line.find('{').expect("an order is JSON");
+            let order: Value = serde_json::from_str(&line[json..]).expect("an order is JSON");
+            let id = order["id"].as_str().expect("an order has an id").to_owned();
+            Order { id, is_valid: true }
+        })
+        .collect();
     assert_eq!(orders.len(), 3, "{read}");
     let accepted = vec![("alice".to_owned(), orders)];
     shop.wait_until_processed(&accepted).await;

@@ -147,14 +147,16 @@ async fn dead_letters(shop: &Shop) -> BTreeSet<(String, String, String)> {
         let bytes = bytes.expect("it is not null");
         String::from_utf8(bytes.into()).expect("it is text")
     };
-    let letters = read_all(&client, "orders-dlt").await.into_iter();
-    let parts = letters.map(|letter| {
-        let mut headers = letter.headers.into_iter();
-        let reason = headers.find(|header| header.name == "reason");
-        let reason = reason.expect("each has a reason").value;
-        (text(letter.key), text(reason), text(letter.value))
-    });
-    parts.collect()
+    read_all(&client, "orders-dlt")
+        .await
+        .into_iter()
+        .map(|letter| {
+            let mut headers = letter.headers.into_iter();
+            let reason = headers.find(|header| header.name == "reason");
+            let reason = reason.expect("each has a reason").value;
+            (text(letter.key), text(reason), text(letter.value))
+        })
+        .collect()
 }
 
 /// Returns each customer's orders from the database, in order.

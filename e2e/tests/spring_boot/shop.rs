@@ -32,8 +32,9 @@ impl Shop {
         // An error means that another test has already installed the provider.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let logs = tempfile::tempdir().expect("a temporary folder");
-        let listeners = (0..brokers).map(|_| format!("127.0.0.1:{}", free_port()));
-        let listeners: Vec<String> = listeners.collect();
+        let listeners: Vec<String> = (0..brokers)
+            .map(|_| format!("127.0.0.1:{}", free_port()))
+            .collect();
         let (brokers, secret) = start_cluster(listeners.iter().map(|kafka| BrokerOptions {
             settings: vec![format!("listen.kafka={kafka}")],
             ..BrokerOptions::default()

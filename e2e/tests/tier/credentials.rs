@@ -9,8 +9,9 @@ use crate::s3_server::S3Server;
 
 /// Records that fill several segments.
 fn lines(from: usize) -> String {
-    let lines = (from..from + 3_000).map(|n| format!("{n:05} {}\n", "x".repeat(94)));
-    lines.collect()
+    (from..from + 3_000)
+        .map(|n| format!("{n:05} {}\n", "x".repeat(94)))
+        .collect()
 }
 
 fn produce(harness: &TieredBroker, lines: &str) {

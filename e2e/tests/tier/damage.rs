@@ -112,16 +112,20 @@ async fn damaged_objects_are_reported_and_affect_nothing_else() {
             damage.is_found_by_quick,
             "{key} in:\n{quick}"
         );
-        let line = full.lines().find(|line| line.contains(key));
-        let line = line.unwrap_or_else(|| panic!("{key} is not in:\n{full}"));
+        let line = full
+            .lines()
+            .find(|line| line.contains(key))
+            .unwrap_or_else(|| panic!("{key} is not in:\n{full}"));
         assert!(line.contains(damage.kind), "{line}");
 
         // The records before the object are read, then the damage is reported, and the records
         // after it are still readable.
         let from = offset.to_string();
         let (code, output) = harness.run_failing(&["consume", "t", "--from", &from]);
-        let messages = output.lines().skip_while(|line| line.contains("xxx"));
-        let messages: Vec<&str> = messages.collect();
+        let messages: Vec<&str> = output
+            .lines()
+            .skip_while(|line| line.contains("xxx"))
+            .collect();
         let messages = messages.join("\n");
         eprintln!("$ headwater consume t --from {from}\n{messages}");
         assert_eq!(code, EXIT_PARTIAL, "{messages}");
@@ -172,9 +176,11 @@ async fn damaged_objects_are_reported_and_affect_nothing_else() {
 async fn object_directory(server: &Versitygw, harness: &TieredBroker, topic: &str) -> PathBuf {
     let admin = harness.broker.client().await.admin();
     let id = admin.get_topic(topic).await.unwrap().topic_id;
-    let cluster = std::fs::read_dir(server.bucket().join("e2e")).unwrap();
-    let mut directories = cluster.map(|entry| entry.unwrap().path().join(&id));
-    directories.find(|directory| directory.is_dir()).unwrap()
+    std::fs::read_dir(server.bucket().join("e2e"))
+        .unwrap()
+        .map(|entry| entry.unwrap().path().join(&id))
+        .find(|directory| directory.is_dir())
+        .unwrap()
 }
 
 /// The first offset of a segment's object.

@@ -33,8 +33,9 @@ impl Server {
                 "cannot start {program}: {error}; install it with `{install}` and add it to PATH"
             )
         });
-        let listens = process.wait_until_listening(port, START_TIMEOUT);
-        listens.unwrap_or_else(|why| panic!("{program}: {why}"));
+        process
+            .wait_until_listening(port, START_TIMEOUT)
+            .unwrap_or_else(|why| panic!("{program}: {why}"));
         Server {
             _process: process,
             port,

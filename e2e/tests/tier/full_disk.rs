@@ -34,8 +34,10 @@ async fn disk_that_fills_during_a_store_outage_recovers_when_the_store_returns()
     let mut harness = TieredBroker::on_small_disk(&disk, &settings);
     let client = harness.broker.client().await;
     let admin = client.admin();
-    let created = admin.create_topic("t", 1, TopicConfig::default(), false);
-    created.await.unwrap();
+    admin
+        .create_topic("t", 1, TopicConfig::default(), false)
+        .await
+        .unwrap();
     let mut appender = Appender::new(&client);
     for _ in 0..12 {
         appender.append().await.unwrap();
@@ -102,8 +104,10 @@ async fn tier_on_the_same_disk_replaces_local_copies_and_counts_as_disk_usage() 
     let harness = TieredBroker::on_small_disk(&disk, &settings.map(str::to_owned));
     let client = harness.broker.client().await;
     let admin = client.admin();
-    let created = admin.create_topic("t", 1, TopicConfig::default(), false);
-    created.await.unwrap();
+    admin
+        .create_topic("t", 1, TopicConfig::default(), false)
+        .await
+        .unwrap();
     let mut appender = Appender::new(&client);
     // Append in portions: appending faster than segments are copied would fill the disk with the
     // log alone.
@@ -161,8 +165,10 @@ async fn broker_with_the_tier_on_its_disk_starts_when_that_disk_is_full() {
     let mut harness = TieredBroker::on_small_disk(&disk, &["tier.url=fs:".to_owned()]);
     let client = harness.broker.client().await;
     let admin = client.admin();
-    let created = admin.create_topic("t", 1, TopicConfig::default(), false);
-    created.await.unwrap();
+    admin
+        .create_topic("t", 1, TopicConfig::default(), false)
+        .await
+        .unwrap();
     let mut appender = Appender::new(&client);
     for _ in 0..12 {
         appender.append().await.unwrap();
@@ -186,8 +192,10 @@ async fn broker_with_the_tier_on_its_disk_starts_when_that_disk_is_full() {
 fn bytes(harness: &TieredBroker, directory: &str) -> u64 {
     let files = files(&harness.broker.data_dir().join(directory)).into_iter();
     // A file that is deleted meanwhile takes no space.
-    let lengths = files.filter_map(|path| path.metadata().ok());
-    lengths.map(|metadata| metadata.len()).sum()
+    files
+        .filter_map(|path| path.metadata().ok())
+        .map(|metadata| metadata.len())
+        .sum()
 }
 
 /// Appends to partition 0 of topic `t`, and records the acknowledgements.
@@ -216,8 +224,11 @@ impl Appender {
             value: Some(value.clone()),
             ..Record::default()
         };
-        let ack = self.client.append("t", 0, None, vec![record]).await;
-        let ack = ack.map_err(|error| error.reason().to_owned())?;
+        let ack = self
+            .client
+            .append("t", 0, None, vec![record])
+            .await
+            .map_err(|error| error.reason().to_owned())?;
         let offset = ack.base_offset.expect("acks are asked for");
         self.history.acked(0, offset, value);
         Ok(())

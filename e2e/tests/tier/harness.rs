@@ -234,23 +234,24 @@ impl TieredBroker {
     /// Waits until a finding is raised or, if `wanted` is false, cleared.
     pub(crate) async fn await_finding(&self, reason: &str, wanted: bool) -> Option<Finding> {
         let has_reason = |finding: &Finding| finding.reason == reason;
-        let findings = WAIT
-            .every_ms(200)
+        WAIT.every_ms(200)
             .until(&format!("{reason} is raised: {wanted}"), async || {
                 observe(self.findings().await, |all| {
                     all.iter().any(has_reason) == wanted
                 })
             })
-            .await;
-        findings.into_iter().find(has_reason)
+            .await
+            .into_iter()
+            .find(has_reason)
     }
 
     /// The sum of a metric's values.
     pub(crate) fn metric(&self, name: &str) -> f64 {
         let metrics = self.broker.http_get("/metrics").unwrap();
-        let lines = metrics.lines().filter_map(|line| line.strip_prefix(name));
-        let values = lines.filter(|rest| rest.starts_with([' ', '{']));
-        values
+        metrics
+            .lines()
+            .filter_map(|line| line.strip_prefix(name))
+            .filter(|rest| rest.starts_with([' ', '{']))
             .map(|rest| rest.rsplit(' ').next().unwrap().parse::<f64>().unwrap())
             .sum()
     }

@@ -22,8 +22,10 @@ async fn a_broker_killed_while_it_uploads_loses_nothing() {
     let mut harness = TieredBroker::in_bucket(&server.url("e2e"), &credentials, SEGMENT_BYTES_MIN);
     let client = harness.broker.client().await;
     let admin = client.admin();
-    let created = admin.create_topic("t", PARTITIONS, TopicConfig::default(), false);
-    created.await.unwrap();
+    admin
+        .create_topic("t", PARTITIONS, TopicConfig::default(), false)
+        .await
+        .unwrap();
     let load = Load::start(&client, "t", PARTITIONS, 2);
     for number in 0..KILLS {
         tokio::time::sleep(Duration::from_millis(rng.random_range(100..1_500))).await;

@@ -40,8 +40,10 @@ async fn store_outage_blocks_no_producer_and_uploads_catch_up() {
         local_retention_ms: Some(LOCAL_RETENTION_MS),
         ..TopicConfig::default()
     };
-    let created = admin.create_topic("t", PARTITIONS, config, false);
-    created.await.unwrap();
+    admin
+        .create_topic("t", PARTITIONS, config, false)
+        .await
+        .unwrap();
     let tail = Tail::start(&client).await;
     let pause = Duration::from_micros(200);
     let load = Load::start_throttled(&client, "t", PARTITIONS, 2, pause);

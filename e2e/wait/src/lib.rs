@@ -50,8 +50,8 @@ impl Wait {
     /// [`Wait::until`] for synchronous code.
     #[track_caller]
     pub fn until_blocking<O: Outcome>(self, awaited: &str, poll: impl FnMut() -> O) -> O::Value {
-        let result = self.try_until_blocking(awaited, poll);
-        result.unwrap_or_else(|error| panic!("{error}"))
+        self.try_until_blocking(awaited, poll)
+            .unwrap_or_else(|error| panic!("{error}"))
     }
 
     /// [`Wait::until`] that returns the timeout as an error.

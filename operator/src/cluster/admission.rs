@@ -22,16 +22,17 @@ pub(super) async fn admit(
     let last_valid = cluster.last_valid_spec();
     let is_running = last_valid.is_some() || observed.stateful_set.is_some();
     if is_running && last_valid.as_ref() != Some(&cluster.spec) {
-        let result = dry_run(context, cluster, &valid, observed).await;
-        result.map_err(|error| match error {
-            Error::Kubernetes(kube::Error::Api(status)) if status.code == 422 => {
-                Readiness::Stalled {
-                    reason: Reason::InvalidSpec,
-                    message: format!("the API server rejects this spec: {}", status.message),
+        dry_run(context, cluster, &valid, observed)
+            .await
+            .map_err(|error| match error {
+                Error::Kubernetes(kube::Error::Api(status)) if status.code == 422 => {
+                    Readiness::Stalled {
+                        reason: Reason::InvalidSpec,
+                        message: format!("the API server rejects this spec: {}", status.message),
+                    }
                 }
-            }
-            error => Readiness::error(&error),
-        })?;
+                error => Readiness::error(&error),
+            })?;
     }
     Ok(valid)
 }

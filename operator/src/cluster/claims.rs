@@ -87,8 +87,9 @@ fn resize_error(status: &PersistentVolumeClaimStatus) -> Option<String> {
         return None;
     }
     let mut conditions = status.conditions.iter().flatten();
-    let error = conditions.find(|condition| condition.type_.ends_with("ResizeError"));
-    let error = error.and_then(|condition| condition.message.clone());
+    let error = conditions
+        .find(|condition| condition.type_.ends_with("ResizeError"))
+        .and_then(|condition| condition.message.clone());
     Some(error.unwrap_or_else(|| resizing.clone()))
 }
 
@@ -135,8 +136,9 @@ fn amount(quantity: &str) -> Option<f64> {
 
 /// Returns whether one quantity is less than another, or false if either cannot be parsed.
 fn is_smaller(quantity: &str, than: &str) -> bool {
-    let amounts = amount(quantity).zip(amount(than));
-    amounts.is_some_and(|(one, other)| one < other)
+    amount(quantity)
+        .zip(amount(than))
+        .is_some_and(|(one, other)| one < other)
 }
 
 fn one_byte_more(capacity: &str) -> String {

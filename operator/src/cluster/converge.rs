@@ -75,8 +75,9 @@ async fn enforce_last_valid_spec(
     let Ok(valid) = validate::validate_spec(&effective, observed, &context.settings) else {
         return operate_unchanged(context, &effective, observed, rejection).await;
     };
-    let claim_size = set.and_then(claims::template_size);
-    let claim_size = claim_size.unwrap_or(&effective.spec.storage.size.0);
+    let claim_size = set
+        .and_then(claims::template_size)
+        .unwrap_or(&effective.spec.storage.size.0);
     let outcome = enforce(context, &effective, valid, observed, claim_size).await?;
     Ok(outcome.with_blocked_change(rejection))
 }

@@ -75,8 +75,9 @@ impl ObservedState {
     pub(super) fn pinned_image(&self, status: Option<&ClusterStatus>) -> Option<String> {
         let is_reconciled = status.is_some_and(|status| status.observed_generation.is_some());
         let running = self.stateful_set.as_ref().filter(|_| !is_reconciled);
-        let recorded = status.and_then(|status| status.image.clone());
-        recorded.or_else(|| running.and_then(build::image_of))
+        status
+            .and_then(|status| status.image.clone())
+            .or_else(|| running.and_then(build::image_of))
     }
 
     /// Returns whether all responding brokers have disks of a different cluster. No Topic may be
@@ -86,8 +87,11 @@ impl ObservedState {
     }
 
     fn is_foreign(&self, broker: &GetBrokerResponse) -> bool {
-        let expected_id = self.secret.as_ref().filter(|secret| secret.formed);
-        let expected_id = expected_id.and_then(|secret| secret.cluster_id.as_ref());
+        let expected_id = self
+            .secret
+            .as_ref()
+            .filter(|secret| secret.formed)
+            .and_then(|secret| secret.cluster_id.as_ref());
         expected_id.is_some_and(|expected_id| *expected_id != broker.cluster_id)
     }
 }
@@ -287,8 +291,7 @@ async fn query_quorum(context: &Context, observed: &mut ObservedState) {
         slot.broker_if(BrokerState::Serving)
             .is_some_and(|broker| !observed.is_foreign(broker))
     };
-    let serving = observed.slots.iter().filter(is_serving);
-    let serving: Vec<&Slot> = serving.collect();
+    let serving: Vec<&Slot> = observed.slots.iter().filter(is_serving).collect();
     observed.serving = serving
         .iter()
         .filter_map(|slot| slot.endpoint.clone())
@@ -331,9 +334,13 @@ async fn tier_secret(secrets: &Api<Secret>, cluster: &Cluster) -> kube::Result<O
 }
 
 fn keys_with_values(secret: &Secret) -> BTreeSet<String> {
-    let data = secret.data.iter().flatten();
-    let filled = data.filter(|(_, value)| !value.0.is_empty());
-    filled.map(|(key, _)| key.clone()).collect()
+    secret
+        .data
+        .iter()
+        .flatten()
+        .filter(|(_, value)| !value.0.is_empty())
+        .map(|(key, _)| key.clone())
+        .collect()
 }
 
 fn take_by_name<K: kube::ResourceExt>(objects: &mut Vec<K>, name: &str) -> Option<K> {

@@ -90,8 +90,9 @@ async fn resize_claim(
     };
     let rejected = |capacity: &str, cause: &str| {
         let spec = claim.spec.as_ref();
-        let class = spec.and_then(|spec| spec.storage_class_name.as_deref());
-        let class = class.unwrap_or_default();
+        let class = spec
+            .and_then(|spec| spec.storage_class_name.as_deref())
+            .unwrap_or_default();
         Readiness::Stalled {
             reason: Reason::ClaimNotResizable,
             message: format!(

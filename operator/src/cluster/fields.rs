@@ -38,12 +38,12 @@ pub(super) type Config = BTreeMap<String, ConfigText>;
 /// Replaces setting names in a broker's message with Cluster fields. Settings in `spec.config` keep
 /// their names.
 pub(super) fn translate_settings(text: &str, config: &Config) -> String {
-    let generated = FIELDS
+    FIELDS
         .iter()
-        .filter(|(setting, _)| !config.contains_key(*setting));
-    generated.fold(text.to_owned(), |text, (setting, field)| {
-        text.replace(setting, field)
-    })
+        .filter(|(setting, _)| !config.contains_key(*setting))
+        .fold(text.to_owned(), |text, (setting, field)| {
+            text.replace(setting, field)
+        })
 }
 
 #[cfg(test)]

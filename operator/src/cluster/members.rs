@@ -75,8 +75,10 @@ pub(super) fn reclaimable<'a>(cluster: &Cluster, observed: &'a ObservedState) ->
         .iter()
         .filter(|slot| has_left(slot) || is_empty(slot));
     // These slots get an empty volume and rejoin.
-    let desired = remaining.iter().take(cluster.spec.replicas as usize);
-    let desired = desired.filter(|slot| has_left(slot));
+    let desired = remaining
+        .iter()
+        .take(cluster.spec.replicas as usize)
+        .filter(|slot| has_left(slot));
     surplus
         .chain(desired)
         .filter(|slot| !slot.is_claim_terminating())
@@ -110,10 +112,13 @@ pub(super) fn plan<'a>(
         return Vec::new();
     };
     let (desired, _) = observed.split(cluster.spec.replicas);
-    let steps = desired.iter().filter_map(|slot| {
-        next_step_for_slot(slot, observed, quorum).or_else(|| abandon(cluster, slot, quorum, now))
-    });
-    let mut steps: Vec<Step<'a>> = steps.collect();
+    let mut steps: Vec<Step<'a>> = desired
+        .iter()
+        .filter_map(|slot| {
+            next_step_for_slot(slot, observed, quorum)
+                .or_else(|| abandon(cluster, slot, quorum, now))
+        })
+        .collect();
     let is_live = |slot: &Slot| {
         !slot.is_pod_terminating() && slot.member(quorum).is_some_and(|member| !member.fenced)
     };
@@ -193,18 +198,19 @@ fn surplus<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Vec<&'a Mem
     let names: Vec<String> = build::pod_names(name)
         .skip(cluster.spec.replicas as usize)
         .collect();
-    let members = quorum.members.iter();
-    members
+    quorum
+        .members
+        .iter()
         .filter(|member| names.contains(&member.node_name))
         .collect()
 }
 
 fn scale_in<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Option<Step<'a>> {
     let surplus = surplus(cluster, quorum);
-    let is_due = surplus
+    surplus
         .iter()
-        .any(|member| member.assigned || !member.leaving);
-    is_due.then_some(Step::ScaleIn(surplus))
+        .any(|member| member.assigned || !member.leaving)
+        .then_some(Step::ScaleIn(surplus))
 }
 
 /// Rebalances only once per set of brokers, so that a manual reassignment is not undone.
@@ -214,8 +220,9 @@ fn balance(cluster: &Cluster, quorum: &GetMembersResponse) -> Option<Step<'stati
     if is_changing || quorum.members.len() == 1 {
         return None;
     }
-    let members = quorum.members.iter();
-    let members: Vec<String> = members
+    let members: Vec<String> = quorum
+        .members
+        .iter()
         .map(|member| format!("{} {}", member.broker_id, member.rack))
         .collect();
     let digest = build::digest(&members.join("\n"));

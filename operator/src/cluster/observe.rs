@@ -22,12 +22,14 @@ const LAST_LINE_CHARS_MAX: usize = 600;
 /// Returns the most severe reason that a broker is not serving, preferring faults to waits. `None`
 /// if all are serving.
 pub(super) fn worst_blocker(slots: &[Slot]) -> Option<Readiness> {
-    let blockers = slots.iter().filter_map(blocker);
-    blockers.min_by_key(|readiness| match readiness.reason() {
-        Reason::Forming => 2,
-        Reason::BrokerNotReady => 1,
-        _ => 0,
-    })
+    slots
+        .iter()
+        .filter_map(blocker)
+        .min_by_key(|readiness| match readiness.reason() {
+            Reason::Forming => 2,
+            Reason::BrokerNotReady => 1,
+            _ => 0,
+        })
 }
 
 /// Returns the reason that the broker is not serving, or `None` if it is.
@@ -156,8 +158,10 @@ fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
 
 /// Returns the last non-empty line of a broker's termination message.
 fn last_log_line(log: &str) -> String {
-    let line = log.lines().rev().find(|line| !line.trim().is_empty());
-    line.unwrap_or_default()
+    log.lines()
+        .rev()
+        .find(|line| !line.trim().is_empty())
+        .unwrap_or_default()
         .trim()
         .chars()
         .take(LAST_LINE_CHARS_MAX)

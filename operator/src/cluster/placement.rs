@@ -53,8 +53,9 @@ pub(super) async fn finding(
 
 /// A pod that is being recreated counts for its last node, so that a restart does not clear the finding.
 fn node_of(slot: &Slot) -> Option<&String> {
-    let node = slot.node_name().or(slot.last_status.node.as_ref());
-    node.filter(|_| slot.node != Node::Deleted)
+    slot.node_name()
+        .or(slot.last_status.node.as_ref())
+        .filter(|_| slot.node != Node::Deleted)
 }
 
 fn zone_of(slot: &Slot) -> Option<&String> {
@@ -75,8 +76,9 @@ fn majority<'a>(
             domains.entry(domain).or_default().push(&slot.name);
         }
     }
-    let mut domains = domains.into_iter();
-    domains.find(|(_, pods)| pods.len() > 1 && 2 * pods.len() > brokers.len())
+    domains
+        .into_iter()
+        .find(|(_, pods)| pods.len() > 1 && 2 * pods.len() > brokers.len())
 }
 
 /// Whether `spec.pod.nodeSelector` admits a node of another zone. False if nodes cannot be listed.
@@ -85,8 +87,10 @@ async fn has_other_zone(context: &Context, cluster: &Cluster, zone: &str) -> boo
     let mut selector = vec![format!("{ZONE_LABEL},{ZONE_LABEL}!={zone}")];
     selector.extend(required.map(|(key, value)| format!("{key}={value}")));
     let params = ListParams::default().labels(&selector.join(",")).limit(1);
-    let listed = nodes(context).list_metadata(&params).await;
-    listed.is_ok_and(|nodes| !nodes.items.is_empty())
+    nodes(context)
+        .list_metadata(&params)
+        .await
+        .is_ok_and(|nodes| !nodes.items.is_empty())
 }
 
 #[cfg(test)]

@@ -46,8 +46,10 @@ pub(super) fn slots_of<'a>(set: &StatefulSet, observed: &'a ObservedState) -> &'
 /// leader last.
 pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
     let slots = slots_of(set, observed);
-    let running = slots.iter().rev().filter(|slot| !slot.is_pod_terminating());
-    let running: Vec<(&Slot, &Pod)> = running
+    let running: Vec<(&Slot, &Pod)> = slots
+        .iter()
+        .rev()
+        .filter(|slot| !slot.is_pod_terminating())
         .filter_map(|slot| Some((slot, slot.pod.as_ref()?)))
         .collect();
     if running.is_empty() {

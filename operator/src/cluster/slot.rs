@@ -82,8 +82,10 @@ impl Slot {
 
     /// Returns the UUID of the volume's data directory, as the broker last reported it.
     pub(super) fn storage_id(&self) -> Option<&String> {
-        let reported = self.broker.as_ref().map(|broker| &broker.storage_id);
-        reported.or(self.last_status.storage_id.as_ref())
+        self.broker
+            .as_ref()
+            .map(|broker| &broker.storage_id)
+            .or(self.last_status.storage_id.as_ref())
     }
 
     /// The member whose data is on the volume.
@@ -101,8 +103,7 @@ impl Slot {
         &self,
         quorum: &'a GetMembersResponse,
     ) -> impl Iterator<Item = &'a Member> {
-        let members = quorum.members.iter();
-        members.filter(|member| {
+        quorum.members.iter().filter(|member| {
             member.node_name == self.name || Some(&member.storage_id) == self.storage_id()
         })
     }

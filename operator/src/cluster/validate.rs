@@ -154,8 +154,10 @@ pub(super) fn validate_spec(
 fn runs_without_anti_affinity(cluster: &Cluster, observed: &ObservedState, image: &str) -> bool {
     let set = observed.stateful_set.iter();
     let template = set.filter_map(|set| set.spec.as_ref()?.template.spec.as_ref());
-    let pods = observed.slots.iter();
-    let pods = pods.filter_map(|slot| slot.pod.as_ref()?.spec.as_ref());
+    let pods = observed
+        .slots
+        .iter()
+        .filter_map(|slot| slot.pod.as_ref()?.spec.as_ref());
     template.chain(pods).any(|pod| {
         let mut containers = pod.containers.iter();
         containers.any(|container| container.image.as_deref() == Some(image))
@@ -281,8 +283,10 @@ fn resources(cluster: &Cluster) -> Result<(Amounts, Amounts), String> {
     requests.entry("cpu".to_owned()).or_insert_with(|| {
         let default = Quantity(CPU_REQUEST_DEFAULT.to_owned());
         let limit = limits.get("cpu");
-        let lower = limit.filter(|limit| limit.amount() < default.amount());
-        lower.cloned().unwrap_or(default)
+        limit
+            .filter(|limit| limit.amount() < default.amount())
+            .cloned()
+            .unwrap_or(default)
     });
     for (key, request) in &requests {
         let requested = amount("requests", key, request)?;
@@ -296,8 +300,10 @@ fn resources(cluster: &Cluster) -> Result<(Amounts, Amounts), String> {
         }
     }
     let text = |amounts: BTreeMap<String, Quantity>| {
-        let amounts = amounts.into_iter();
-        amounts.map(|(key, amount)| (key, amount.0)).collect()
+        amounts
+            .into_iter()
+            .map(|(key, amount)| (key, amount.0))
+            .collect()
     };
     Ok((text(requests), text(limits)))
 }

@@ -111,9 +111,9 @@ mod tests {
     const ZONE: &str = "topology.kubernetes.io/zone";
 
     fn term(labels: &[(&str, &[&str])]) -> Value {
-        let labels = labels.iter();
-        let labels =
-            labels.map(|(key, values)| json!({"key": key, "operator": "In", "values": values}));
+        let labels = labels
+            .iter()
+            .map(|(key, values)| json!({"key": key, "operator": "In", "values": values}));
         json!({"matchExpressions": labels.collect::<Vec<_>>()})
     }
 

@@ -47,11 +47,11 @@ pub(super) fn notice(
         || moved
             .as_ref()
             .is_some_and(|effect| effect.needs_confirmation);
-    let descriptions = deleted
+    let descriptions: Vec<String> = deleted
         .into_iter()
         .chain(moved)
-        .map(|effect| effect.description);
-    let descriptions: Vec<String> = descriptions.collect();
+        .map(|effect| effect.description)
+        .collect();
     (!descriptions.is_empty()).then(|| Notice {
         note: descriptions.join("; "),
         is_warning,

@@ -228,8 +228,11 @@ async fn converge(
             summary,
         } => {
             if effect::is_possible(&paths) {
-                let after = brokers.dry_run_update_topic(endpoint, wanted.clone(), paths.clone());
-                let after = after.await?.effective_config.unwrap_or_default();
+                let after = brokers
+                    .dry_run_update_topic(endpoint, wanted.clone(), paths.clone())
+                    .await?
+                    .effective_config
+                    .unwrap_or_default();
                 let before = before.unwrap_or_default();
                 if let Some(notice) = effect::notice(&before, &after, valid.has_tier) {
                     notice.publish(context, topic).await;

@@ -57,8 +57,9 @@ pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
     }
     for setting in TOPIC_SETTINGS {
         let text = |config: &v1::TopicConfig| {
-            let given = config.get(setting);
-            given.map_or("default".to_owned(), |number| setting.form.format(number))
+            config
+                .get(setting)
+                .map_or("default".to_owned(), |number| setting.form.format(number))
         };
         change(setting.path, setting.field, text(&current), text(desired));
     }

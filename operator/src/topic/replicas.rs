@@ -17,11 +17,14 @@ pub(super) fn applicable_now(
     partitions: &[v1::Partition],
     published: Option<&ReplicationPlan>,
 ) -> ValidTopic {
-    let in_sync = partitions.iter().map(|partition| match partition.leader {
-        ..0 => 0,
-        _ => partition.in_sync_replicas.len() as i32,
-    });
-    let in_sync = in_sync.min().unwrap_or_default();
+    let in_sync = partitions
+        .iter()
+        .map(|partition| match partition.leader {
+            ..0 => 0,
+            _ => partition.in_sync_replicas.len() as i32,
+        })
+        .min()
+        .unwrap_or_default();
     let minimum = actual
         .effective_config
         .unwrap_or_default()

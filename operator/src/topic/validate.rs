@@ -135,8 +135,9 @@ fn config(topic: &Topic) -> Result<v1::TopicConfig, String> {
     let mut config = v1::TopicConfig::default();
     for (setting, text) in specified_settings(&topic.spec) {
         let number = setting.form.parse(&text);
-        let set = number.and_then(|number| config.set(setting, number));
-        set.map_err(|problem| format!("spec.{}: `{text}` {problem}", setting.field))?;
+        number
+            .and_then(|number| config.set(setting, number))
+            .map_err(|problem| format!("spec.{}: `{text}` {problem}", setting.field))?;
     }
     Ok(config)
 }

@@ -164,8 +164,10 @@ impl Wire for Reader {
             if let Some(tagged) = known.iter_mut().find(|tagged| tagged.tag == tag) {
                 self.position = field.start;
                 let end = mem::replace(&mut self.end, field.end);
-                let result = tagged.value.carry(self);
-                result.map_err(|error| error.within(tagged.name))?;
+                tagged
+                    .value
+                    .carry(self)
+                    .map_err(|error| error.within(tagged.name))?;
                 self.end = end;
             }
             // Skip any data that newer versions have added to the field.

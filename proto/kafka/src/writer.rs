@@ -151,8 +151,10 @@ impl Wire for Writer {
         for tagged in known.iter_mut().filter(is_written) {
             // The field's size precedes it, so encode it separately first.
             let mut value = Writer::new(self.version, true);
-            let result = tagged.value.carry(&mut value);
-            result.map_err(|error| error.within(tagged.name))?;
+            tagged
+                .value
+                .carry(&mut value)
+                .map_err(|error| error.within(tagged.name))?;
             self.varint(tagged.tag);
             self.varint(value.len() as u32);
             value

@@ -59,8 +59,10 @@ fn main() {
         Compression::Gzip,
     ] {
         let encode_all = || -> Vec<Batch> {
-            let batches = records.chunks(RECORDS_PER_BATCH);
-            batches.map(|records| encode(codec, records)).collect()
+            records
+                .chunks(RECORDS_PER_BATCH)
+                .map(|records| encode(codec, records))
+                .collect()
         };
         let batches = encode_all();
         let encoding = measure(|| drop(black_box(encode_all())));

@@ -20,14 +20,16 @@ pub(crate) fn scan(
     };
     let codec = header.compression();
     for index in 0..header.record_count {
-        let timestamp_ms = scanner.record(header, index, bytes_max);
-        let timestamp_ms = timestamp_ms.map_err(|fault| match fault {
-            Fault::Codec(error) => codec.damaged(&error.to_string()),
-            Fault::Malformed(what) => RecordError::Record { index, what },
-            Fault::OffsetDelta(got) => RecordError::OffsetDelta { index, got, codec },
-            Fault::Timestamp => RecordError::TimestampOverflow { index },
-            Fault::TooLarge => RecordError::DecodedTooLarge { max: bytes_max },
-        })?;
+        let timestamp_ms =
+            scanner
+                .record(header, index, bytes_max)
+                .map_err(|fault| match fault {
+                    Fault::Codec(error) => codec.damaged(&error.to_string()),
+                    Fault::Malformed(what) => RecordError::Record { index, what },
+                    Fault::OffsetDelta(got) => RecordError::OffsetDelta { index, got, codec },
+                    Fault::Timestamp => RecordError::TimestampOverflow { index },
+                    Fault::TooLarge => RecordError::DecodedTooLarge { max: bytes_max },
+                })?;
         visit(index, timestamp_ms);
     }
     match scanner.input.fill_buf() {
@@ -67,8 +69,9 @@ impl<R: BufRead> Scanner<R> {
         let offset_delta = self.varint_i32()?;
         self.skip_sized()?;
         self.skip_sized()?;
-        let headers = usize::try_from(self.varint_i32()?).ok();
-        let headers = headers.filter(|count| *count <= length / HEADER_BYTES_MIN);
+        let headers = usize::try_from(self.varint_i32()?)
+            .ok()
+            .filter(|count| *count <= length / HEADER_BYTES_MIN);
         for _ in 0..headers.ok_or(Fault::Malformed("bad header count"))? {
             if !self.skip_sized()? {
                 return Err(Fault::Malformed("a header name is null"));
@@ -84,8 +87,10 @@ impl<R: BufRead> Scanner<R> {
         if header.has_append_time() {
             return Ok(header.max_timestamp_ms);
         }
-        let timestamp_ms = header.base_timestamp_ms.checked_add(timestamp_delta);
-        timestamp_ms.ok_or(Fault::Timestamp)
+        header
+            .base_timestamp_ms
+            .checked_add(timestamp_delta)
+            .ok_or(Fault::Timestamp)
     }
 
     /// Skips a length and as many bytes. Returns false for null.

@@ -22,10 +22,10 @@ impl Batch {
         }
         let bytes_max = UNSET_DECODED_BYTES_MAX;
         let mut max_ms = i64::MIN;
-        let scanned = self.scan(Decoding::Buffered { bytes_max }, |_, timestamp_ms| {
+        self.scan(Decoding::Buffered { bytes_max }, |_, timestamp_ms| {
             max_ms = max_ms.max(timestamp_ms);
-        });
-        scanned.map_or(header.base_timestamp_ms, |_| max_ms)
+        })
+        .map_or(header.base_timestamp_ms, |_| max_ms)
     }
 
     /// Offset and timestamp of the first record in `offsets` at or after `timestamp_ms`. Malformed records are skipped.

@@ -292,8 +292,8 @@ fn verifying_stamping_and_iterating_allocate_nothing() {
     let joined = Bytes::from([batch.bytes().as_ref(), batch.bytes()].concat());
     drop(joined.clone()); // the first clone of a vector allocates its reference count
     let (iterated, _, calls) = measured(|| {
-        let verified = Batch::verify(batch.bytes().clone(), usize::MAX);
-        let verified = verified.expect("an own batch verifies");
+        let verified =
+            Batch::verify(batch.bytes().clone(), usize::MAX).expect("an own batch verifies");
         black_box(verified.stamp(Default::default(), Default::default()));
         batches(joined).filter(Result::is_ok).count()
     });

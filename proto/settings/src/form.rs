@@ -50,8 +50,9 @@ impl Form {
                     let word = self.keyword(*number as i64);
                     word.is_some_and(|word| word.eq_ignore_ascii_case(text))
                 };
-                let number = (first..=last).find(matches_text);
-                number.ok_or_else(|| format!("is none of {self}"))
+                (first..=last)
+                    .find(matches_text)
+                    .ok_or_else(|| format!("is none of {self}"))
             }
         };
         number.and_then(|number| i64::try_from(number).map_err(|_| self.out_of_range()))
@@ -59,8 +60,9 @@ impl Form {
 
     /// Formats a number without a unit, or as its keyword if it has one.
     pub fn format_plain(self, number: i64) -> String {
-        let word = self.keyword(number).map(str::to_owned);
-        word.unwrap_or_else(|| number.to_string())
+        self.keyword(number)
+            .map(str::to_owned)
+            .unwrap_or_else(|| number.to_string())
     }
 
     /// Formats a number so that [`Form::read`] parses it, in the largest unit that divides it:

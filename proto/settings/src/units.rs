@@ -80,10 +80,11 @@ pub fn parse_time_ms(text: &str) -> Result<u64, String> {
         let (number, tail) = split_number(rest);
         let unit_end = tail.find(|c: char| !c.is_ascii_alphabetic());
         let (unit, tail) = tail.split_at(unit_end.unwrap_or(tail.len()));
-        let part = factor(&TIME_UNITS, unit).and_then(|factor| multiply(number, factor));
-        let part = part.ok_or(
-            "is not a time: write numbers with ms, s, m, h, d or w, such as 10s, 7d or 1h30m",
-        )?;
+        let part = factor(&TIME_UNITS, unit)
+            .and_then(|factor| multiply(number, factor))
+            .ok_or(
+                "is not a time: write numbers with ms, s, m, h, d or w, such as 10s, 7d or 1h30m",
+            )?;
         total = total.saturating_add(part);
         rest = tail.trim_start();
         if rest.is_empty() {
@@ -136,8 +137,10 @@ fn split_number(text: &str) -> (&str, &str) {
 }
 
 fn factor<T: Copy>(units: &[(&str, T)], unit: &str) -> Option<T> {
-    let found = units.iter().find(|(name, _)| *name == unit);
-    found.map(|(_, factor)| *factor)
+    units
+        .iter()
+        .find(|(name, _)| *name == unit)
+        .map(|(_, factor)| *factor)
 }
 
 /// Multiplies a decimal number by `factor` and rounds the result. Returns `None` if it is not a
@@ -155,8 +158,9 @@ fn multiply(number: &str, factor: u64) -> Option<u128> {
 }
 
 fn check_range(number: u128) -> Result<u64, String> {
-    let fits = i64::try_from(number).map(i64::unsigned_abs);
-    fits.map_err(|_| "is too large: write a smaller number".to_owned())
+    i64::try_from(number)
+        .map(i64::unsigned_abs)
+        .map_err(|_| "is too large: write a smaller number".to_owned())
 }
 
 #[cfg(test)]

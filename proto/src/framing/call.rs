@@ -38,8 +38,9 @@ where
         .header(CONTENT_TYPE, "application/grpc")
         .body(Body::new(Sending::request(requests.map(Ok))))
         .expect("all parts are valid");
-    let ready = poll_fn(|context| service.poll_ready(context));
-    ready.await.map_err(to_status)?;
+    poll_fn(|context| service.poll_ready(context))
+        .await
+        .map_err(to_status)?;
     let response = service.call(request).await.map_err(to_status)?;
     match Status::from_header_map(response.headers()) {
         Some(status) if status.code() != Code::Ok => Err(status),

@@ -152,8 +152,8 @@ impl<M: Message + Default> Receiving<M> {
         if let Some(check) = self.check {
             check(&mut self.closed.clone().chain(&self.open[..]).take(length))?;
         }
-        let message = M::decode(self.buffered().take(length));
-        let message = message.map_err(|error| Status::internal(error.to_string()))?;
+        let message = M::decode(self.buffered().take(length))
+            .map_err(|error| Status::internal(error.to_string()))?;
         self.length = None;
         if self.open.is_empty() {
             // Free the buffer, which would otherwise retain the largest allocation for the life of

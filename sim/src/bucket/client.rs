@@ -165,7 +165,7 @@ impl Store for BucketClient {
 
     async fn read(&self, key: &str, range: Range<u64>) -> Result<Bytes, StoreError> {
         let name = key.to_owned();
-        let bytes = self.request("read", key, move |simulation| {
+        self.request("read", key, move |simulation| {
             let bytes = simulation.bucket.read(&name, range)?;
             let world = simulation.world.clone();
             let chance = world.weather().corrupt_read;
@@ -174,8 +174,8 @@ impl Store for BucketClient {
             }
             simulation.bucket.falsify(&name);
             Ok(flipped(&world, &bytes))
-        });
-        bytes.await
+        })
+        .await
     }
 
     async fn stat(&self, key: &str) -> Result<ObjectMeta, StoreError> {

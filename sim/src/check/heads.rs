@@ -233,11 +233,10 @@ impl Simulation {
 
     /// Silently damages an object that the head references.
     pub(crate) fn damage_an_object(&mut self) {
-        let entries = self
+        let entries: Vec<Entry> = self
             .check
             .head
-            .and_then(|head| self.check.named.get(&head.number));
-        let entries: Vec<Entry> = entries
+            .and_then(|head| self.check.named.get(&head.number))
             .map(|named| named.entries.clone())
             .unwrap_or_default();
         if entries.is_empty() {

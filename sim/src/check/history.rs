@@ -22,9 +22,10 @@ impl History {
     /// Records newly committed batches.
     pub(crate) fn follow(&mut self, log: &Log, committed: Offset) -> Result<(), String> {
         while self.end < committed {
-            let slice = log.view().read(self.end, committed, 1 << 20);
-            let slice =
-                slice.map_err(|error| format!("a committed record cannot be read: {error}"))?;
+            let slice = log
+                .view()
+                .read(self.end, committed, 1 << 20)
+                .map_err(|error| format!("a committed record cannot be read: {error}"))?;
             for batch in batches(slice.bytes) {
                 let batch =
                     batch.map_err(|error| format!("a committed batch is damaged: {error}"))?;
@@ -63,8 +64,10 @@ impl History {
 
     /// Returns the total size of the batches that start at or after `offset`.
     pub(crate) fn bytes_from(&self, offset: Offset) -> u64 {
-        let behind = self.batches.range(offset..);
-        behind.map(|(_, batch)| batch.bytes().len() as u64).sum()
+        self.batches
+            .range(offset..)
+            .map(|(_, batch)| batch.bytes().len() as u64)
+            .sum()
     }
 
     /// Returns the bytes between two offsets, or `None` unless both are batch boundaries.
@@ -86,18 +89,17 @@ impl History {
         end: Offset,
         timestamp_ms: i64,
     ) -> Option<(Offset, i64)> {
-        let batches = self
-            .from(from)
-            .take_while(|batch| batch.header().base_offset < end);
-        let records = batches.flat_map(|batch| batch.records(1 << 20).unwrap_or_default());
-        let mut records = records.map(|stored| (stored.offset, stored.record.timestamp_ms));
-        records.find(|&(offset, ms)| offset >= from && offset < end && ms >= timestamp_ms)
+        self.from(from)
+            .take_while(|batch| batch.header().base_offset < end)
+            .flat_map(|batch| batch.records(1 << 20).unwrap_or_default())
+            .map(|stored| (stored.offset, stored.record.timestamp_ms))
+            .find(|&(offset, ms)| offset >= from && offset < end && ms >= timestamp_ms)
     }
 
     /// The largest timestamp in a range.
     pub(crate) fn max_timestamp_ms(&self, from: Offset, end: Offset) -> Option<i64> {
-        let between = self.batches.range(from..end.max(from));
-        between
+        self.batches
+            .range(from..end.max(from))
             .map(|(_, batch)| batch.header().max_timestamp_ms)
             .max()
     }

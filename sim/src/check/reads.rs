@@ -45,8 +45,11 @@ impl Check {
         match error {
             TierError::Store(error) if error.is_transient() => Ok(()),
             TierError::DataLoss { range, object, .. } if self.damaged.contains(object) => {
-                let entries = self.named.values().flat_map(|named| &named.entries);
-                let mut entries = entries.filter(|entry| entry.object_key(self.key) == *object);
+                let mut entries = self
+                    .named
+                    .values()
+                    .flat_map(|named| &named.entries)
+                    .filter(|entry| entry.object_key(self.key) == *object);
                 // Heads replaced long ago are no longer tracked.
                 let fits = entries
                     .next()

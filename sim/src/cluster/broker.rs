@@ -111,8 +111,9 @@ impl Broker {
             };
             let mut identity = broker.identify(BrokerId(number));
             let incarnation = IncarnationId(rng.uuid());
-            let begun = identity.begin_incarnation(incarnation, WALL_MS);
-            begun.expect("the disk is well");
+            identity
+                .begin_incarnation(incarnation, WALL_MS)
+                .expect("the disk is well");
             identity.bind_cluster(CLUSTER).expect("the disk is well");
             registrations.push(registration(&identity));
             brokers.insert(BrokerId(number), broker);
@@ -120,11 +121,12 @@ impl Broker {
         let first = BrokerId(1);
         let disk: Arc<dyn Disk> = Arc::new(brokers[&first].disk.clone());
         let mut alone = LocalBackend::open(disk.clone()).expect("the disk is empty");
-        let formed = alone.propose(Command::FormCluster(FormCluster {
-            cluster: CLUSTER,
-            first_storage: registrations[0].storage,
-        }));
-        formed.expect("there is no cluster yet");
+        alone
+            .propose(Command::FormCluster(FormCluster {
+                cluster: CLUSTER,
+                first_storage: registrations[0].storage,
+            }))
+            .expect("there is no cluster yet");
         for registration in registrations {
             alone.propose(registration).expect("all are new");
         }
@@ -271,8 +273,9 @@ impl Simulation {
             Some(_) => Quorum::open(disk, id),
             None => Quorum::join(disk, id),
         };
-        let begun = identity.begin_incarnation(incarnation, WALL_MS);
-        begun.expect("the disk is well");
+        identity
+            .begin_incarnation(incarnation, WALL_MS)
+            .expect("the disk is well");
         let process = ProcessId { broker: id, number };
         broker.process = Some(Process {
             id: process,
@@ -355,8 +358,10 @@ impl Simulation {
         let (_, storage) = process.open.take().expect("it has partitions");
         broker.ends = storage.ends();
         storage.close();
-        let marked = process.identity.mark_clean(process.now(now_ms).wall_ms);
-        marked.expect("the disk is well");
+        process
+            .identity
+            .mark_clean(process.now(now_ms).wall_ms)
+            .expect("the disk is well");
         self.note(format_args!("{} has stopped", process.id));
         let back_ms = self.rng.within(100, 5_000);
         self.after(back_ms, Event::Start(id));

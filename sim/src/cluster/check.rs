@@ -42,8 +42,9 @@ pub(super) struct Check {
 /// Returns all partitions of user topics.
 pub(super) fn partitions(image: &Image) -> impl Iterator<Item = (PartitionKey, &Partition)> {
     image.topics().flat_map(|topic| {
-        let numbered = (0..).zip(&topic.partitions);
-        numbered.map(|(index, partition)| (topic.id.partition(PartitionIdx(index)), partition))
+        (0..)
+            .zip(&topic.partitions)
+            .map(|(index, partition)| (topic.id.partition(PartitionIdx(index)), partition))
     })
 }
 

@@ -129,8 +129,12 @@ impl Simulation {
     /// Applies a fault, and returns whether it took effect.
     fn strikes(&mut self, fault: Fault, victim: BrokerId) -> bool {
         let (now_ms, long_ms) = (self.now_ms, self.rng.within(1_000, 15_000));
-        let others = self.brokers.keys().copied().filter(|id| *id != victim);
-        let others: Vec<BrokerId> = others.collect();
+        let others: Vec<BrokerId> = self
+            .brokers
+            .keys()
+            .copied()
+            .filter(|id| *id != victim)
+            .collect();
         let broker = self.brokers.get_mut(&victim).expect("it is one of them");
         let is_up = broker.process.is_some();
         match fault {
@@ -213,11 +217,10 @@ impl Simulation {
         let Some(storage) = self.storage(id) else {
             return false;
         };
-        let led = storage
+        let led: Vec<_> = storage
             .slots
             .iter()
-            .filter(|(_, slot)| slot.role.leading_epoch().is_some());
-        let led: Vec<_> = led
+            .filter(|(_, slot)| slot.role.leading_epoch().is_some())
             .map(|(key, slot)| (*key, slot.replica.high_watermark()))
             .collect();
         if led.is_empty() {

@@ -23,8 +23,10 @@ impl Simulation {
         let now_ms = process.now(now_ms).monotonic_ms;
         let context = Context { now_ms, random };
         let before = process.quorum.image().clone();
-        let outputs = process.quorum.step(&context, inputs);
-        let outputs = outputs.expect("the disk is well");
+        let outputs = process
+            .quorum
+            .step(&context, inputs)
+            .expect("the disk is well");
         let status = process.quorum.status(&context);
         process.lease_ms = status.lease_ms.unwrap_or(0);
         let confirmed_ms = status.confirmed_ms.unwrap_or(0);
@@ -92,8 +94,8 @@ impl Simulation {
         let Some(process) = self.process(id) else {
             return;
         };
-        let command = EncodedCommand::encode(command, process.quorum.image());
-        let command = command.expect("it has bounds");
+        let command =
+            EncodedCommand::encode(command, process.quorum.image()).expect("it has bounds");
         let now_ms = process.now(now_ms).monotonic_ms;
         let status = process.quorum.status(&Context { now_ms, random: 0 });
         match status.leader {
@@ -134,18 +136,21 @@ impl Simulation {
             (false, true) => wishes.push(Command::FenceBroker(peer)),
             _ => {}
         }
-        let ends = image.awaited_log_ends(id).filter_map(|key| {
-            let slot = storage.slots.get(&key)?;
-            Some((key, LogEnd::of(slot.replica.log())))
-        });
-        let ends: Vec<_> = ends.collect();
+        let ends: Vec<_> = image
+            .awaited_log_ends(id)
+            .filter_map(|key| {
+                let slot = storage.slots.get(&key)?;
+                Some((key, LogEnd::of(slot.replica.log())))
+            })
+            .collect();
         if !ends.is_empty() {
             let broker = peer;
             wishes.push(Command::ReportLogEnds(ReportLogEnds { broker, ends }));
         }
         let unconfirmed = |topic: &&uuid::Uuid| {
-            let mut tombstones = image.deleted_topics();
-            tombstones.any(|(id, gone)| id.0 == **topic && gone.brokers.contains(&peer.broker))
+            image
+                .deleted_topics()
+                .any(|(id, gone)| id.0 == **topic && gone.brokers.contains(&peer.broker))
         };
         let gone = storage.gone.iter().filter(unconfirmed);
         wishes.extend(gone.map(|topic| Command::ConfirmTopicDeleted {

@@ -48,9 +48,11 @@ pub fn run(seed: u64, bug: Option<Bug>, keep_trace: bool) -> Outcome {
     let lived = catch_unwind(AssertUnwindSafe(|| simulation.run()));
     planted::plant(None);
     let failure = lived.err().map(|panic| {
-        let text = panic.downcast_ref::<String>().cloned();
-        let text = text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
-        text.unwrap_or_default()
+        panic
+            .downcast_ref::<String>()
+            .cloned()
+            .or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string))
+            .unwrap_or_default()
     });
     Outcome {
         failure,

@@ -34,12 +34,13 @@ struct Report {
 impl Following {
     /// Returns the followers' latest reports as inputs.
     pub(super) fn reports(&self) -> Vec<Input> {
-        let reports = self.reports.values();
-        let reports = reports.map(|&Report { by, fetch, .. }| Input::Fetched {
-            follower: by,
-            fetch,
-        });
-        reports.collect()
+        self.reports
+            .values()
+            .map(|&Report { by, fetch, .. }| Input::Fetched {
+                follower: by,
+                fetch,
+            })
+            .collect()
     }
 }
 

@@ -141,12 +141,18 @@ impl Simulation {
         let round = storage.run_round().expect("one was begun");
         let synced = round.syncs.iter().map(|job| (job.key, job.end));
         storage.rounds.marks = synced.collect();
-        let epochs = round.epochs.iter();
-        let epochs = epochs.map(|job| (job.key, Input::EpochStarted(job.epoch)));
-        let syncs = round.syncs.iter();
-        let syncs = syncs.map(|job| (job.key, Input::Synced(job.end)));
-        let starts = round.starts.iter();
-        let starts = starts.map(|job| (job.key, Input::StartMoved(job.log_start)));
+        let epochs = round
+            .epochs
+            .iter()
+            .map(|job| (job.key, Input::EpochStarted(job.epoch)));
+        let syncs = round
+            .syncs
+            .iter()
+            .map(|job| (job.key, Input::Synced(job.end)));
+        let starts = round
+            .starts
+            .iter()
+            .map(|job| (job.key, Input::StartMoved(job.log_start)));
         for (key, input) in epochs.chain(syncs).chain(starts) {
             self.turn(id, key, vec![input]);
         }
@@ -170,9 +176,10 @@ impl Simulation {
             marks.sync(0).expect("the disk is well");
         }
         if let Some(checkpoint) = journal.begin_checkpoint(0, is_long) {
-            let synced = checkpoint.sync(0, 1);
-            let finished = synced.and_then(|()| checkpoint.finish(marks));
-            finished.expect("the disk is well");
+            checkpoint
+                .sync(0, 1)
+                .and_then(|()| checkpoint.finish(marks))
+                .expect("the disk is well");
         }
         self.begin_round(id);
     }

@@ -81,8 +81,9 @@ fn replica_config(image: &Image, topic: &Topic) -> ReplicaConfig {
 
 /// Returns the partitions for which a broker is a replica or still has a `stored` log.
 fn held(image: &Image, own: BrokerId, stored: Vec<PartitionKey>) -> Vec<(PartitionKey, &Topic)> {
-    let all = image.all_partitions();
-    all.filter(|(key, partition)| partition.replicas.contains(&own) || stored.contains(key))
+    image
+        .all_partitions()
+        .filter(|(key, partition)| partition.replicas.contains(&own) || stored.contains(key))
         .filter_map(|(key, _)| Some((key, image.topic_by_id(TopicId(key.topic))?)))
         .collect()
 }
@@ -136,8 +137,8 @@ impl Storage {
 
     /// Returns the log end offsets.
     pub(super) fn ends(&self) -> BTreeMap<PartitionKey, Offset> {
-        let slots = self.slots.iter();
-        slots
+        self.slots
+            .iter()
             .map(|(key, slot)| (*key, slot.replica.log().end()))
             .collect()
     }
@@ -155,11 +156,13 @@ impl Storage {
     /// Tracks the deletions that the metadata waits for this broker to confirm, including topics it
     /// never opened.
     fn await_confirmations(&mut self, own: BrokerId, image: &Image) {
-        let unconfirmed = image.deleted_topics().filter(|(id, gone)| {
-            let is_known = self.gone.contains(&id.0) || self.leaving.contains(&id.0);
-            gone.brokers.contains(&own) && !is_known
-        });
-        let unconfirmed = unconfirmed.map(|(id, _)| id.0);
+        let unconfirmed = image
+            .deleted_topics()
+            .filter(|(id, gone)| {
+                let is_known = self.gone.contains(&id.0) || self.leaving.contains(&id.0);
+                gone.brokers.contains(&own) && !is_known
+            })
+            .map(|(id, _)| id.0);
         self.trash.await_confirmation(unconfirmed);
     }
 
@@ -221,8 +224,10 @@ impl Simulation {
             self.shrunk.clone(),
         );
         let process = self.process(id).expect("it goes on");
-        let registered = process.identity.prune_incarnations(process.incarnation);
-        registered.expect("the disk is well");
+        process
+            .identity
+            .prune_incarnations(process.incarnation)
+            .expect("the disk is well");
         let clean = process.identity.startup_state().clean;
         let was_shrunk = |name: &str| shrunk.iter().any(|id| id.to_string() == name);
         let mut storage = Storage::open(disk, salt, image, was_shrunk);
@@ -248,8 +253,10 @@ impl Simulation {
             .clear_unreadable()
             .expect("the disk is well");
         process.open = Some((epoch, storage));
-        let confirmed = process.identity.confirm(process.incarnation, id);
-        confirmed.expect("the disk is well");
+        process
+            .identity
+            .confirm(process.incarnation, id)
+            .expect("the disk is well");
         for (key, topic) in held {
             let role = Role::of(image, &topic.partitions[key.index as usize], id);
             self.begin_role(id, key, role);

@@ -132,8 +132,8 @@ impl Check {
 
     /// Whether any member of the group has started reading the topic.
     pub(super) fn knows(&self, group: usize, topic: Uuid) -> bool {
-        let shares = self.covered.keys();
-        shares
+        self.covered
+            .keys()
             .rev()
             .any(|(known, partition)| *known == group && partition.topic == topic)
     }

@@ -239,11 +239,12 @@ impl Simulation {
                 assignment,
                 retained: kept,
             }) => {
-                let gone = member
+                let gone: Vec<_> = member
                     .reading
                     .keys()
-                    .filter(|partition| !kept.contains(partition));
-                let gone: Vec<_> = gone.copied().collect();
+                    .filter(|partition| !kept.contains(partition))
+                    .copied()
+                    .collect();
                 gone.into_iter()
                     .for_each(|partition| self.forget(place, partition));
                 let member = &mut self.members[place];
@@ -271,11 +272,11 @@ impl Simulation {
                     ..
                 } = question
                 {
-                    let begun = places
+                    places
                         .into_iter()
                         .zip(results)
-                        .filter(|(_, result)| result.is_ok());
-                    begun.for_each(|((partition, at), _)| self.read(place, partition, at));
+                        .filter(|(_, result)| result.is_ok())
+                        .for_each(|((partition, at), _)| self.read(place, partition, at));
                 }
             }
             Ok(_) | Err(Rejection::StorageFull) => {}

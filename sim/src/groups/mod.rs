@@ -53,8 +53,10 @@ pub fn run(seed: u64, bug: Option<Bug>, keep_trace: bool) -> Outcome {
     let lived = catch_unwind(AssertUnwindSafe(|| simulation.run()));
     planted::plant(None);
     if let Err(panic) = lived {
-        let text = panic.downcast_ref::<String>().cloned();
-        let text = text.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
+        let text = panic
+            .downcast_ref::<String>()
+            .cloned()
+            .or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string));
         simulation
             .check
             .fail(format!("panicked: {}", text.unwrap_or_default()));

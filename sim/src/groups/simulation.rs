@@ -211,11 +211,12 @@ impl Simulation {
                     .members
                     .iter()
                     .filter(|member| member.alive && member.group == number);
-                let readers = alive.filter_map(|member| {
-                    let next = member.reading.get(&partition)?;
-                    Some((member.id.clone(), *next))
-                });
-                let readers: Vec<_> = readers.collect();
+                let readers: Vec<_> = alive
+                    .filter_map(|member| {
+                        let next = member.reading.get(&partition)?;
+                        Some((member.id.clone(), *next))
+                    })
+                    .collect();
                 self.check
                     .ends((number, partition), self.topics.end(partition), &readers);
             }

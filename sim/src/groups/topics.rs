@@ -56,8 +56,9 @@ impl Topics {
 
     /// Returns whether a partition's topic still exists.
     pub(super) fn has(&self, partition: PartitionKey) -> bool {
-        let mut shapes = self.topics.values();
-        shapes.any(|shape| shape.id.0 == partition.topic)
+        self.topics
+            .values()
+            .any(|shape| shape.id.0 == partition.topic)
     }
 
     /// Appends records to a random subset of the partitions.

@@ -113,8 +113,9 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
             allocated: 0,
         });
     }
-    let blocks = (0..BLOCKS).map(|n| zero_filled(&scratch.path().join(format!("block-{n}"))));
-    let blocks: Vec<File> = blocks.collect::<Result<_>>()?;
+    let blocks: Vec<File> = (0..BLOCKS)
+        .map(|n| zero_filled(&scratch.path().join(format!("block-{n}"))))
+        .collect::<Result<_>>()?;
     rustix::fs::sync();
 
     let entry = vec![0xA5_u8; ENTRY_HEADER_BYTES + load.append_bytes];

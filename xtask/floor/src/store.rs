@@ -180,10 +180,11 @@ async fn timed<'a, F: Future<Output = Result<()>>>(
     work: impl Fn(&'a str) -> F,
 ) -> Result<Duration> {
     let started = Instant::now();
-    let running = stream::iter(objects)
+    stream::iter(objects)
         .map(|object| work(object))
-        .buffer_unordered(concurrency);
-    running.try_collect::<Vec<()>>().await?;
+        .buffer_unordered(concurrency)
+        .try_collect::<Vec<()>>()
+        .await?;
     Ok(started.elapsed())
 }
 

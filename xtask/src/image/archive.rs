@@ -141,8 +141,9 @@ mod tests {
     /// Returns the path, header and content of each entry, in order.
     fn read(bytes: &[u8]) -> Vec<(String, Header, Vec<u8>)> {
         let mut archive = Archive::new(bytes);
-        let entries = archive.entries().unwrap();
-        entries
+        archive
+            .entries()
+            .unwrap()
             .map(|entry| {
                 let mut entry = entry.unwrap();
                 let path = entry.path().unwrap().to_str().unwrap().to_owned();

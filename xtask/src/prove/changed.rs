@@ -41,8 +41,8 @@ fn git(arguments: &[&str]) -> Result<Vec<PathBuf>> {
     let output = git
         .args(arguments)
         .current_dir(crate::repository())
-        .output();
-    let output = output.context("cannot start git")?;
+        .output()
+        .context("cannot start git")?;
     let error = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{}", error.trim());
     let paths = String::from_utf8_lossy(&output.stdout);
@@ -56,8 +56,11 @@ mod tests {
     use super::*;
 
     fn proofs(path: &str) -> Vec<Proof> {
-        let all = Proof::value_variants().iter().copied();
-        all.filter(|it| affects(&[path.into()], *it)).collect()
+        Proof::value_variants()
+            .iter()
+            .copied()
+            .filter(|it| affects(&[path.into()], *it))
+            .collect()
     }
 
     #[test]

@@ -65,12 +65,11 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
         Proof::ClusterSimulation => vec![simulator(seeds, &["--cluster"])],
         Proof::CrashImages => vec![exhaustive(cargo("test -p headwater-log -p headwater-core"))],
         Proof::Instructions => vec![xtask("instructions")],
-        Proof::SingleBroker => {
-            let targets = SINGLE_BROKER
-                .iter()
-                .filter_map(|path| Path::new(path).file_stem()?.to_str());
-            targets.map(|target| e2e(target, 2, "")).collect()
-        }
+        Proof::SingleBroker => SINGLE_BROKER
+            .iter()
+            .filter_map(|path| Path::new(path).file_stem()?.to_str())
+            .map(|target| e2e(target, 2, ""))
+            .collect(),
         Proof::Tier => vec![e2e("tier", 2, "")],
         Proof::Packages => vec![xtask("dist --no-lto"), e2e("installation", 2, "")],
         Proof::Cluster => vec![e2e("cluster", 1, "--skip upgrade::")],

@@ -132,8 +132,11 @@ mod tests {
     fn every_input_exists_and_every_end_to_end_test_has_a_proof() {
         let proofs = Proof::value_variants().iter();
         let inputs: Vec<_> = proofs.map(|proof| proof.inputs()).collect();
-        let inputs = inputs.concat().into_iter();
-        let inputs: Vec<_> = inputs.map(|path| crate::repository().join(path)).collect();
+        let inputs: Vec<_> = inputs
+            .concat()
+            .into_iter()
+            .map(|path| crate::repository().join(path))
+            .collect();
         for input in &inputs {
             assert!(input.exists(), "{input:?}");
         }

@@ -41,8 +41,10 @@ fn every_relative_link_resolves_to_a_file_and_heading() {
         if page.extension().is_none_or(|extension| extension != "md") {
             continue;
         }
-        let links = text.split("](").skip(1);
-        let links = links.filter_map(|rest| rest.split(')').next());
+        let links = text
+            .split("](")
+            .skip(1)
+            .filter_map(|rest| rest.split(')').next());
         for link in links.filter(|link| !link.contains("://")) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let mut target = repository().join(&page);

@@ -76,8 +76,11 @@ impl GroupOffsets {
         let group = |message: pb::GroupBackup| {
             let key =
                 GroupKey::parse(&message.group).map_err(|error| malformed("group", &error))?;
-            let offsets = message.offsets.into_iter().map(offset);
-            let offsets = offsets.collect::<Result<_, WireError>>()?;
+            let offsets = message
+                .offsets
+                .into_iter()
+                .map(offset)
+                .collect::<Result<_, WireError>>()?;
             Ok(GroupOffsets { key, offsets })
         };
         message.groups.into_iter().map(group).collect()

@@ -248,8 +248,10 @@ impl Coordinator {
     /// at least one record, so that is higher than any epoch of an earlier group with the same
     /// name.
     pub(super) fn epoch(&self, group: &GroupKey) -> GroupEpoch {
-        let current = self.groups.get(group).map(|group| group.epoch);
-        current.unwrap_or_else(|| GroupEpoch(self.outbox.end().get()))
+        self.groups
+            .get(group)
+            .map(|group| group.epoch)
+            .unwrap_or_else(|| GroupEpoch(self.outbox.end().get()))
     }
 
     /// Rejects writes while the disk is full.

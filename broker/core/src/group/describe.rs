@@ -12,8 +12,10 @@ use super::state::{CommittedOffset, Group};
 impl Group {
     pub(super) fn offsets(&self) -> impl Iterator<Item = (PartitionKey, &CommittedOffset)> {
         self.topics.iter().flat_map(|(topic, state)| {
-            let offsets = state.offsets.iter();
-            offsets.map(|(index, offset)| (topic.partition(*index), offset))
+            state
+                .offsets
+                .iter()
+                .map(|(index, offset)| (topic.partition(*index), offset))
         })
     }
 
@@ -75,10 +77,9 @@ impl Coordinator {
         after: Option<&GroupKey>,
         max: usize,
     ) -> Vec<GroupDescription> {
-        let groups = self.groups.after(after);
-        let wanted =
-            groups.filter(|(key, _)| namespace.is_none_or(|wanted| key.namespace() == wanted));
-        wanted
+        self.groups
+            .after(after)
+            .filter(|(key, _)| namespace.is_none_or(|wanted| key.namespace() == wanted))
             .take(max)
             .map(|(key, group)| group.describe(key, self.classic.get(key)))
             .collect()

@@ -51,8 +51,8 @@ impl Coordinator {
             Change::Member(member.clone(), membership(join, join_epoch, owned)),
         );
         let group = self.groups.get_mut(key);
-        let joined_member = group.and_then(|group| group.members.get_mut(&member));
-        joined_member
+        group
+            .and_then(|group| group.members.get_mut(&member))
             .expect("the member has just joined")
             .last_heartbeat_ms = self.context.now.monotonic_ms;
         self.rebalance(key);
@@ -149,8 +149,10 @@ impl Coordinator {
             .instance
             .as_ref()
             .and_then(|instance| group.instance(instance));
-        let existing = group.members.get(&join.member);
-        let existing = existing.or_else(|| group.members.get(static_member?));
+        let existing = group
+            .members
+            .get(&join.member)
+            .or_else(|| group.members.get(static_member?));
         let existing_bytes = existing.map_or(0, |member| member.membership.subscription.bytes());
         if existing_bytes < join.subscription.bytes() {
             self.check_growth()?;

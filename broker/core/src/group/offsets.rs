@@ -125,8 +125,10 @@ impl Coordinator {
             let name = self.topology.name(topic)?;
             Some(self.topology.topic(name)?.partitions)
         };
-        let first = tracked.map(|tracked| tracked.initial_partitions);
-        first.or_else(current).unwrap_or_default()
+        tracked
+            .map(|tracked| tracked.initial_partitions)
+            .or_else(current)
+            .unwrap_or_default()
     }
 
     fn check_offset(
@@ -240,8 +242,8 @@ impl Coordinator {
             let tracked = self
                 .groups
                 .get(key)
-                .and_then(|group| group.topics.get(&topic));
-            let tracked = tracked.expect("the topic has offsets");
+                .and_then(|group| group.topics.get(&topic))
+                .expect("the topic has offsets");
             if tracked.offsets.len() == deleted.len() {
                 // No offsets remain, so the topic counts as new to the group again.
                 self.write(key, Change::TopicRemoved(topic));

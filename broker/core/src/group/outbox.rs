@@ -47,8 +47,9 @@ impl Outbox {
             timestamp_ms: wall_ms,
             ..Record::default()
         };
-        let pushed = self.batch.push(&record);
-        pushed.expect("a batch is closed long before the format's limits");
+        self.batch
+            .push(&record)
+            .expect("a batch is closed long before the format's limits");
         self.end = self.end.plus(1);
         if self.batch.size_bytes() >= BATCH_BYTES {
             self.end_batch();
@@ -113,13 +114,15 @@ impl Outbox {
 
     /// Rejects all held responses, because this coordinator will commit nothing more.
     pub(super) fn abandon(self) -> Vec<Output> {
-        let held = self.held.into_values().flatten();
-        held.filter_map(|output| match output {
-            Output::Response(ticket, _) => {
-                Some(Output::Response(ticket, Err(Rejection::NotCoordinator)))
-            }
-            _ => None,
-        })
-        .collect()
+        self.held
+            .into_values()
+            .flatten()
+            .filter_map(|output| match output {
+                Output::Response(ticket, _) => {
+                    Some(Output::Response(ticket, Err(Rejection::NotCoordinator)))
+                }
+                _ => None,
+            })
+            .collect()
     }
 }

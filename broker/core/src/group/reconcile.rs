@@ -57,8 +57,11 @@ impl Group {
         for member in self.members.values() {
             *votes.entry(member.membership.assignor).or_default() += 1;
         }
-        let winner = votes.into_iter().rev().max_by_key(|(_, count)| *count);
-        winner.map_or(Assignor::default(), |(assignor, _)| assignor)
+        votes
+            .into_iter()
+            .rev()
+            .max_by_key(|(_, count)| *count)
+            .map_or(Assignor::default(), |(assignor, _)| assignor)
     }
 
     /// Returns the current target owner of each partition.
@@ -125,25 +128,29 @@ impl Coordinator {
         let subscribed = group
             .subscribers_by_topic(&members, &self.topology)
             .into_iter();
-        let topics = subscribed.filter_map(|(name, members)| {
-            let topic_info = self.topology.topic(name)?;
-            Some(SubscribedTopic {
-                topic: topic_info.id,
-                partitions: topic_info.partitions,
-                members,
+        let topics: Vec<_> = subscribed
+            .filter_map(|(name, members)| {
+                let topic_info = self.topology.topic(name)?;
+                Some(SubscribedTopic {
+                    topic: topic_info.id,
+                    partitions: topic_info.partitions,
+                    members,
+                })
             })
-        });
-        let topics: Vec<_> = topics.collect();
+            .collect();
         let assignment = group
             .assignor()
             .assign(&topics, &group.assignment(&members));
         let member = |index: usize| members.get(index).copied().cloned();
-        let owners = assignment.into_iter();
-        let owners = owners.filter_map(|(partition, index)| Some((partition, member(index)?)));
-        let owners: BTreeMap<_, _> = owners.collect();
+        let owners: BTreeMap<_, _> = assignment
+            .into_iter()
+            .filter_map(|(partition, index)| Some((partition, member(index)?)))
+            .collect();
         // These topics were subscribed to before they existed.
-        let new = topics.iter().map(|subscribed_topic| subscribed_topic.topic);
-        let new = new.filter(|topic| !group.topics.contains_key(topic));
+        let new = topics
+            .iter()
+            .map(|subscribed_topic| subscribed_topic.topic)
+            .filter(|topic| !group.topics.contains_key(topic));
         for topic in new.collect::<Vec<_>>() {
             self.write(key, Change::topic(topic, 0));
         }
@@ -211,8 +218,10 @@ impl Coordinator {
             ownership.revoked.is_some_and(confirmed)
         };
         let owned = member.membership.owned.iter();
-        let released = owned.filter(|(_, ownership)| is_released(ownership));
-        let released: Vec<_> = released.map(|(partition, _)| *partition).collect();
+        let released: Vec<_> = owned
+            .filter(|(_, ownership)| is_released(ownership))
+            .map(|(partition, _)| *partition)
+            .collect();
         if released.is_empty() {
             return;
         }

@@ -97,20 +97,18 @@ pub(super) struct Membership {
 impl Membership {
     /// Returns the owned partitions that are not revoked.
     pub(super) fn assigned(&self) -> impl Iterator<Item = PartitionKey> {
-        let assigned = self
-            .owned
+        self.owned
             .iter()
-            .filter(|(_, ownership)| ownership.revoked.is_none());
-        assigned.map(|(key, _)| *key)
+            .filter(|(_, ownership)| ownership.revoked.is_none())
+            .map(|(key, _)| *key)
     }
 
     /// Returns the revoked partitions that are not yet released.
     pub(super) fn revoking(&self) -> impl Iterator<Item = PartitionKey> {
-        let revoking = self
-            .owned
+        self.owned
             .iter()
-            .filter(|(_, ownership)| ownership.revoked.is_some());
-        revoking.map(|(key, _)| *key)
+            .filter(|(_, ownership)| ownership.revoked.is_some())
+            .map(|(key, _)| *key)
     }
 
     fn bytes(&self) -> usize {
@@ -265,8 +263,8 @@ impl Group {
     /// Returns the static member with this instance id.
     pub(super) fn instance(&self, instance: &InstanceId) -> Option<&MemberId> {
         let has_instance = |member: &Member| member.membership.instance.as_ref() == Some(instance);
-        let mut members = self.members.iter();
-        members
+        self.members
+            .iter()
             .find(|(_, member)| has_instance(member))
             .map(|(id, _)| id)
     }
@@ -275,8 +273,9 @@ impl Group {
     pub(super) fn changes(&self) -> Vec<Change> {
         let mut changes = vec![Change::group(self.kind, self.epoch, self.empty_since_ms)];
         for (&topic, state) in &self.topics {
-            let offsets = state.offsets.iter();
-            let offsets: Vec<_> = offsets
+            let offsets: Vec<_> = state
+                .offsets
+                .iter()
                 .map(|(partition, offset)| (*partition, Some(offset.clone())))
                 .collect();
             changes.push(Change::topic(topic, state.initial_partitions));

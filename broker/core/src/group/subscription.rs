@@ -89,8 +89,9 @@ impl TopicPattern {
             );
             return Vec::new();
         };
-        let names = topology.topics().map(|(name, _)| name);
-        names
+        topology
+            .topics()
+            .map(|(name, _)| name)
             .filter(|name| {
                 name.namespace() == namespace && pattern.is_match(name.name().as_bytes())
             })

@@ -65,8 +65,8 @@ pub(super) fn key(name: &str) -> GroupKey {
 
 /// Returns the persistent state of all groups.
 pub(super) fn persistent_state(groups: &Groups) -> Vec<(GroupKey, Vec<Change>)> {
-    let groups = groups.after(None);
     groups
+        .after(None)
         .map(|(key, group)| (key.clone(), group.changes()))
         .collect()
 }

@@ -26,8 +26,10 @@ impl Coordinator {
     /// Sets a group's timer to its next deadline.
     pub(super) fn arm(&mut self, key: &GroupKey) {
         self.disarm(key);
-        let classic = self.classic.get(key);
-        let classic = classic.map(|group| group.next_deadline_ms(self.sessions_start_ms));
+        let classic = self
+            .classic
+            .get(key)
+            .map(|group| group.next_deadline_ms(self.sessions_start_ms));
         let Some(due_ms) = self
             .groups
             .get(key)
@@ -123,11 +125,12 @@ impl Coordinator {
             return;
         }
         let now_ms = self.context.now.monotonic_ms;
-        let expired = group
+        let expired: Vec<MemberId> = group
             .members
             .iter()
-            .filter(|(_, member)| self.expires_at_ms(member) <= now_ms);
-        let expired: Vec<MemberId> = expired.map(|(id, _)| id.clone()).collect();
+            .filter(|(_, member)| self.expires_at_ms(member) <= now_ms)
+            .map(|(id, _)| id.clone())
+            .collect();
         let is_empty = group.members.is_empty();
         if is_empty || !expired.is_empty() {
             for id in expired {

@@ -28,14 +28,16 @@ impl EncodedCommand {
                 known,
             });
         }
-        let encoded = EncodedCommand::from_bytes(encode_command(command).into());
-        encoded.map_err(|error| {
-            let rejected = image.clone().apply(command).err();
-            rejected.unwrap_or_else(|| Rejected::Invalid {
-                field: "command",
-                given: error.to_string(),
-                allowed: "send a smaller request".to_owned(),
-            })
+        EncodedCommand::from_bytes(encode_command(command).into()).map_err(|error| {
+            image
+                .clone()
+                .apply(command)
+                .err()
+                .unwrap_or_else(|| Rejected::Invalid {
+                    field: "command",
+                    given: error.to_string(),
+                    allowed: "send a smaller request".to_owned(),
+                })
         })
     }
 

@@ -117,8 +117,9 @@ pub struct Topic {
 impl Topic {
     /// Returns the number of replicas per partition once all moves are complete.
     pub fn replicas(&self) -> usize {
-        let first = self.partitions.first();
-        first.map_or(0, |partition| partition.final_replicas().len())
+        self.partitions
+            .first()
+            .map_or(0, |partition| partition.final_replicas().len())
     }
 
     /// Whether the replication factor and every partition's replica count equal `factor`.

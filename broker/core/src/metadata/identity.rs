@@ -303,8 +303,9 @@ impl Identity {
     /// Returns the number of recorded incarnations before this one.
     fn incarnations_before(&self, incarnation: IncarnationId) -> usize {
         let mut recorded = self.state.incarnations.iter();
-        let before = recorded.position(|id| *id == incarnation);
-        before.expect("only recorded incarnations are confirmed")
+        recorded
+            .position(|id| *id == incarnation)
+            .expect("only recorded incarnations are confirmed")
     }
 
     /// Completes a registration that the metadata has accepted. Drops earlier incarnations and the

@@ -165,8 +165,10 @@ impl Image {
 
     /// The highest feature level that every broker supports.
     pub(super) fn feature_level_max(&self) -> u32 {
-        let levels = self.brokers().map(|broker| broker.feature_level_max);
-        levels.min().unwrap_or(self.feature_level)
+        self.brokers()
+            .map(|broker| broker.feature_level_max)
+            .min()
+            .unwrap_or(self.feature_level)
     }
 
     /// Whether the cluster is at a feature level, or can be raised to it.
@@ -250,8 +252,9 @@ impl Image {
     /// Returns every partition with its storage key.
     pub fn all_partitions(&self) -> impl Iterator<Item = (PartitionKey, &Partition)> {
         self.all_topics().flat_map(|topic| {
-            let numbered = (0..).zip(&topic.partitions);
-            numbered.map(|(index, partition)| (topic.id.partition(PartitionIdx(index)), partition))
+            (0..)
+                .zip(&topic.partitions)
+                .map(|(index, partition)| (topic.id.partition(PartitionIdx(index)), partition))
         })
     }
 

@@ -87,8 +87,11 @@ impl KafkaValues {
 
     /// The total size of the values that count against the cluster's limit.
     pub(super) fn long_bytes(&self) -> usize {
-        let sizes = self.0.values().map(|value| value.len());
-        sizes.filter(|size| *size > KAFKA_VALUE_BYTES_SHORT).sum()
+        self.0
+            .values()
+            .map(|value| value.len())
+            .filter(|size| *size > KAFKA_VALUE_BYTES_SHORT)
+            .sum()
     }
 
     /// Drops the Kafka values of native settings that were set by their own names.
@@ -143,11 +146,14 @@ impl KafkaValues {
 impl TopicConfig {
     /// The value of a key as Kafka prints it, if this configuration sets it.
     pub fn kafka_value(&self, key: &KafkaKey) -> Option<String> {
-        let stored = self.kafka.0.get(key.name).map(ToString::to_string);
-        stored.or_else(|| {
-            let setting = key.setting()?;
-            Some(print(setting, self.get(setting)?))
-        })
+        self.kafka
+            .0
+            .get(key.name)
+            .map(ToString::to_string)
+            .or_else(|| {
+                let setting = key.setting()?;
+                Some(print(setting, self.get(setting)?))
+            })
     }
 
     /// Sets a key. Call [`TopicConfig::check_kafka`] after the last change.
@@ -156,8 +162,8 @@ impl TopicConfig {
     /// If Kafka rejects the key or the value, or if the value would break a guarantee.
     pub fn set_kafka(&mut self, name: &str, text: &str) -> Result<(), KafkaConfigError> {
         let rejected = |problem: String| KafkaConfigError::new(name, problem);
-        let key = KafkaKey::find(name);
-        let key = key.ok_or_else(|| rejected("is not a topic setting".to_owned()))?;
+        let key =
+            KafkaKey::find(name).ok_or_else(|| rejected("is not a topic setting".to_owned()))?;
         if text.len() > KAFKA_VALUE_BYTES_MAX {
             let size = text.len();
             let problem = format!("has {size} bytes; give at most {KAFKA_VALUE_BYTES_MAX}");
@@ -174,8 +180,8 @@ impl TopicConfig {
         let mut is_exact = false;
         if let Some(setting) = key.setting() {
             let number = clamp(setting, &value);
-            let set = self.set(setting, number);
-            set.expect("a clamped number is a value of its setting");
+            self.set(setting, number)
+                .expect("a clamped number is a value of its setting");
             // Any higher minimum may exceed the replication factor later.
             is_exact = print(setting, number) == value && (name != MIN_IN_SYNC || number == 1);
         }
@@ -227,8 +233,9 @@ impl TopicConfig {
     }
 
     fn kafka_list(&self, name: &str) -> Result<String, KafkaConfigError> {
-        let key = KafkaKey::find(name).filter(|key| key.syntax.is_list());
-        let key = key.ok_or_else(|| KafkaConfigError::new(name, "is not a list; use SET"))?;
+        let key = KafkaKey::find(name)
+            .filter(|key| key.syntax.is_list())
+            .ok_or_else(|| KafkaConfigError::new(name, "is not a list; use SET"))?;
         let default = || key.default.unwrap_or_default().to_owned();
         Ok(self.kafka_value(key).unwrap_or_else(default))
     }

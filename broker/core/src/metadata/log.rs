@@ -269,8 +269,9 @@ impl EntryLog {
         let (path, end) = (Path::new(LOG), self.end());
         self.failed = true;
         self.mark.write(self.generation, end)?;
-        let truncated = self.file.truncate(end);
-        truncated.map_err(MetadataError::io("truncate", path))?;
+        self.file
+            .truncate(end)
+            .map_err(MetadataError::io("truncate", path))?;
         self.file.sync().map_err(MetadataError::io("sync", path))?;
         self.failed = false;
         Ok(())

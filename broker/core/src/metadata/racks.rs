@@ -43,10 +43,10 @@ impl Racks {
         load: &BTreeMap<BrokerId, usize>,
         others: &[BrokerId],
     ) -> Option<BrokerId> {
-        let free = load.iter().filter(|(id, _)| !others.contains(id));
-        let best =
-            free.min_by_key(|(id, load)| (self.replicas_in_rack(**id, others), **load, **id));
-        best.map(|(id, _)| *id)
+        load.iter()
+            .filter(|(id, _)| !others.contains(id))
+            .min_by_key(|(id, load)| (self.replicas_in_rack(**id, others), **load, **id))
+            .map(|(id, _)| *id)
     }
 }
 

@@ -310,10 +310,12 @@ impl TopicConfig {
         if !self.kafka.is_empty() {
             return KAFKA_LEVEL;
         }
-        let given = TOPIC_SETTINGS
+        TOPIC_SETTINGS
             .iter()
-            .filter(|setting| self.get(setting).is_some());
-        given.map(|setting| setting.level).max().unwrap_or(1)
+            .filter(|setting| self.get(setting).is_some())
+            .map(|setting| setting.level)
+            .max()
+            .unwrap_or(1)
     }
 }
 

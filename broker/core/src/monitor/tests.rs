@@ -127,8 +127,8 @@ fn all_other_brokers_share_the_leaderships_of_a_fenced_one() {
     for id in [1, 2, 3, 5] {
         let led = image
             .all_partitions()
-            .filter(|(_, it)| it.leader == Some(BrokerId(id)));
-        let led = led.count();
+            .filter(|(_, it)| it.leader == Some(BrokerId(id)))
+            .count();
         assert!((11..=14).contains(&led), "broker {id} leads {led}");
     }
 }

@@ -103,12 +103,14 @@ impl Layout {
                     || needs_election(partition, entry.replicas.first())
             })
         };
-        let changed = self.partitions.iter().filter(differs);
-        let moves = changed.map(|entry| ReplicaMove {
-            partition: entry.key,
-            replicas: entry.replicas.clone(),
-        });
-        moves.collect()
+        self.partitions
+            .iter()
+            .filter(differs)
+            .map(|entry| ReplicaMove {
+                partition: entry.key,
+                replicas: entry.replicas.clone(),
+            })
+            .collect()
     }
 
     /// Returns the replica count of each broker that accepts replicas.

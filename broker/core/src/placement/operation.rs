@@ -152,8 +152,10 @@ impl Draft {
         let is_moving_away = |partition: &Partition| {
             partition.replicas.contains(&broker) && !partition.final_replicas().contains(&broker)
         };
-        let moving = self.image.all_partitions();
-        let moving = moving.filter(|(_, partition)| is_moving_away(partition));
+        let moving = self
+            .image
+            .all_partitions()
+            .filter(|(_, partition)| is_moving_away(partition));
         let cancellations = moving.map(|(partition, _)| ReplicaMove {
             partition,
             replicas: Vec::new(),
@@ -171,8 +173,9 @@ impl Draft {
         }
         let mut layout = Layout::of(&self.image);
         for &broker in brokers {
-            let emptied = layout.evacuate(broker);
-            emptied.map_err(|error| self.too_few_brokers(broker, &error.topics))?;
+            layout
+                .evacuate(broker)
+                .map_err(|error| self.too_few_brokers(broker, &error.topics))?;
         }
         self.apply_layout(&layout)
     }
@@ -200,8 +203,9 @@ impl Draft {
         }
         let lost = self.last_copies_on(old);
         let mut layout = Layout::of(&self.image);
-        let replaced = layout.replace(old, new);
-        replaced.map_err(|error| self.too_few_brokers(old, &error.topics))?;
+        layout
+            .replace(old, new)
+            .map_err(|error| self.too_few_brokers(old, &error.topics))?;
         self.apply_layout(&layout)?;
         for partition in lost {
             let replicas = self
@@ -218,8 +222,9 @@ impl Draft {
     }
 
     fn broker(&self, broker: BrokerId) -> Result<&Broker, Rejected> {
-        let existing = self.image.broker(broker);
-        existing.ok_or(Rejected::BrokerNotFound { broker })
+        self.image
+            .broker(broker)
+            .ok_or(Rejected::BrokerNotFound { broker })
     }
 
     /// Returns the partitions whose only complete copy is on this broker, which is down. Brokers
@@ -237,9 +242,11 @@ impl Draft {
                 && partition.replicas.contains(&broker)
                 && copies.all(|id| *id == broker || is_being_replaced(id))
         };
-        let partitions = self.image.all_partitions();
-        let lost = partitions.filter(|(_, partition)| is_lost(partition));
-        lost.map(|(key, _)| key).collect()
+        self.image
+            .all_partitions()
+            .filter(|(_, partition)| is_lost(partition))
+            .map(|(key, _)| key)
+            .collect()
     }
 
     fn check_copies(&self, broker: BrokerId, remedy: &'static str) -> Result<(), Rejected> {
@@ -266,8 +273,12 @@ impl Draft {
     /// Formats the first few topic names and the number of remaining ones.
     fn names(&self, topics: &BTreeSet<TopicId>) -> String {
         const NAMED_MAX: usize = 5;
-        let names = topics.iter().filter_map(|id| self.image.topic_by_id(*id));
-        let names: Vec<&str> = names.take(NAMED_MAX).map(|it| it.name.as_str()).collect();
+        let names: Vec<&str> = topics
+            .iter()
+            .filter_map(|id| self.image.topic_by_id(*id))
+            .take(NAMED_MAX)
+            .map(|it| it.name.as_str())
+            .collect();
         let more = topics.len() - names.len();
         let more = (more > 0).then(|| format!(" and {more} more"));
         names.join(", ") + &more.unwrap_or_default()

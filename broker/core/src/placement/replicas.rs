@@ -180,9 +180,11 @@ impl PartitionLayout {
     /// Makes the replica with the fewest leaderships the preferred leader, among the brokers in
     /// `leader_counts`.
     fn prefer_least_loaded(&mut self, leader_counts: &mut BTreeMap<BrokerId, usize>) {
-        let counted = self.replicas.iter().enumerate();
-        let counted =
-            counted.filter_map(|(position, id)| Some((*leader_counts.get(id)?, *id, position)));
+        let counted = self
+            .replicas
+            .iter()
+            .enumerate()
+            .filter_map(|(position, id)| Some((*leader_counts.get(id)?, *id, position)));
         if let Some((_, id, position)) = counted.min() {
             self.replicas.swap(0, position);
             *leader_counts.entry(id).or_default() += 1;

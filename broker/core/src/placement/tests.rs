@@ -37,11 +37,11 @@ fn replicas(layout: &Layout) -> Vec<Vec<u32>> {
 fn moved(before: &Layout, after: &Layout) -> usize {
     let pairs = before.partitions.iter().zip(&after.partitions);
     let new = |(before, after): (&PartitionLayout, &PartitionLayout)| {
-        let new = after
+        after
             .replicas
             .iter()
-            .filter(|id| !before.replicas.contains(id));
-        new.count()
+            .filter(|id| !before.replicas.contains(id))
+            .count()
     };
     pairs.map(new).sum()
 }

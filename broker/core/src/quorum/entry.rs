@@ -71,8 +71,10 @@ impl Entry {
     /// Decodes the command, if the entry holds one.
     pub(super) fn command(&self) -> Result<Option<Command>, MetadataError> {
         let command = self.read()?.command;
-        let command = command.map(|command| decode_command(&command)).transpose();
-        command.map_err(decode_error)
+        command
+            .map(|command| decode_command(&command))
+            .transpose()
+            .map_err(decode_error)
     }
 
     /// Decodes the new voters, if the entry is a membership change.

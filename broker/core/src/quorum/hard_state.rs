@@ -26,8 +26,8 @@ impl HardState {
 
     pub(super) fn create_in_term(disk: &dyn Disk, term: u64) -> Result<HardState, MetadataError> {
         let dir = Path::new("metadata");
-        let created = disk.create_dir_all(dir);
-        created.map_err(MetadataError::io("create", dir))?;
+        disk.create_dir_all(dir)
+            .map_err(MetadataError::io("create", dir))?;
         let (mut file, _) = MarkFile::open(disk, Path::new(FILE))?;
         file.write_both(term, 0)?;
         Ok(HardState {

@@ -148,8 +148,10 @@ impl Quorum {
         others.extend(self.log.voters().all());
         // Include retired brokers that still run, so that they learn of their retirement.
         let is_alive = |id: &&BrokerId| {
-            let received_ms = self.contacts.get(id).and_then(Contact::received_ms);
-            received_ms.is_some_and(|ms| context.now_ms.saturating_sub(ms) < QUORUM_SESSION_MS)
+            self.contacts
+                .get(id)
+                .and_then(Contact::received_ms)
+                .is_some_and(|ms| context.now_ms.saturating_sub(ms) < QUORUM_SESSION_MS)
         };
         others.extend(leader_state.followers.keys().filter(is_alive));
         others.remove(&self.id);

@@ -163,8 +163,10 @@ impl Log {
             let local = self.entry(*index);
             local.is_some_and(|local| local.term != entry.term)
         };
-        let mut numbered = (previous.index + 1..).zip(entries);
-        numbered.find(differs).map(|(index, _)| index)
+        (previous.index + 1..)
+            .zip(entries)
+            .find(differs)
+            .map(|(index, _)| index)
     }
 
     /// Appends the leader's entries after `previous`, which must be in this log. A conflicting
@@ -222,8 +224,9 @@ impl Log {
 
     /// Encodes the entries from slot `from` on.
     fn frames(&self, from: usize) -> Vec<(u64, Vec<u8>)> {
-        let numbered = (self.start.index + 1..).zip(&self.entries).skip(from);
-        numbered
+        (self.start.index + 1..)
+            .zip(&self.entries)
+            .skip(from)
             .map(|(index, entry)| (index, pb::Entry::from(entry).encode_to_vec()))
             .collect()
     }
@@ -323,8 +326,7 @@ fn read(contents: &Contents<'_>) -> Result<(Snapshot, Vec<Entry>), MetadataError
     let snapshot = pb::Snapshot::decode(bytes(first.frame.message));
     let snapshot = Snapshot::from(snapshot.map_err(|error| first.damaged(&error.to_string()))?);
     let entry = |entry: &crate::metadata::Entry<'_>| {
-        let message = pb::Entry::decode(bytes(entry.frame.message));
-        message
+        pb::Entry::decode(bytes(entry.frame.message))
             .map(Entry::from)
             .map_err(|error| entry.damaged(&error.to_string()))
     };

@@ -256,8 +256,7 @@ impl Quorum {
 
     /// Whether a broker has responded within the shortest election timeout.
     pub(super) fn is_responsive(&self, context: &Context, broker: BrokerId) -> bool {
-        let responded_ms = self.responded_ms(broker);
-        responded_ms
+        self.responded_ms(broker)
             .is_some_and(|ms| context.now_ms.saturating_sub(ms) < QUORUM_ELECTION_TIMEOUT_MS_MIN)
     }
 }

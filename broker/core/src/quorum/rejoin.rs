@@ -105,8 +105,7 @@ fn describe(error: MetadataError) -> Result<String, MetadataError> {
 
 fn exists(disk: &dyn Disk, path: &str) -> Result<bool, MetadataError> {
     let path = Path::new(path);
-    let exists = disk.exists(path);
-    exists.map_err(MetadataError::io("stat", path))
+    disk.exists(path).map_err(MetadataError::io("stat", path))
 }
 
 fn sync_dir(disk: &dyn Disk) -> Result<(), MetadataError> {
@@ -128,8 +127,8 @@ pub(super) fn is_rejoining(disk: &dyn Disk) -> Result<bool, MetadataError> {
 pub(super) fn remove_marker(disk: &dyn Disk) -> Result<(), MetadataError> {
     if is_rejoining(disk)? {
         let path = Path::new(MARKER);
-        let removed = disk.remove_file(path);
-        removed.map_err(MetadataError::io("remove", path))?;
+        disk.remove_file(path)
+            .map_err(MetadataError::io("remove", path))?;
     }
     sync_dir(disk)
 }
@@ -137,8 +136,8 @@ pub(super) fn remove_marker(disk: &dyn Disk) -> Result<(), MetadataError> {
 fn quarantine(disk: &dyn Disk, file: &str) -> Result<(), MetadataError> {
     if exists(disk, file)? {
         let path = Path::new(file);
-        let renamed = disk.rename(path, &path.with_extension("damaged"));
-        renamed.map_err(MetadataError::io("rename", path))?;
+        disk.rename(path, &path.with_extension("damaged"))
+            .map_err(MetadataError::io("rename", path))?;
     }
     sync_dir(disk)
 }

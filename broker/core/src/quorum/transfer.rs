@@ -42,8 +42,11 @@ impl Quorum {
                 .get(&id)
                 .map(|follower| follower.match_index)
         };
-        let voters = self.log.voters().current.iter().copied();
-        voters
+        self.log
+            .voters()
+            .current
+            .iter()
+            .copied()
             .filter(is_eligible)
             .max_by_key(|id| (Some(*id) != failed, match_index(*id)))
     }

@@ -69,14 +69,15 @@ impl Fetch {
         // forever.
         let same_epoch = epoch == self.last_epoch || (epoch.is_none() && self.log_start.is_none());
         let is_prefix = same_epoch && (copy_start..=end).contains(&self.from);
-        let differs = planted::instead(Bug::DivergenceIgnored, !is_prefix, self.from < copy_start);
-        differs.then_some(Diverged {
-            fetch: *self,
-            epoch,
-            end,
-            log_start: log_start.min(copy_start),
-            producers: Bytes::new(),
-        })
+        planted::instead(Bug::DivergenceIgnored, !is_prefix, self.from < copy_start).then_some(
+            Diverged {
+                fetch: *self,
+                epoch,
+                end,
+                log_start: log_start.min(copy_start),
+                producers: Bytes::new(),
+            },
+        )
     }
 
     /// Whether a response to one fetch is also a response to the other.

@@ -363,8 +363,7 @@ mod tests {
         let second = OsDisk::open_shared(&root).unwrap();
         assert_eq!(first.list(Path::new("")).unwrap(), []);
         first.open(Path::new("f"), true).unwrap();
-        let taken = second.link(Path::new("f"), Path::new("g"));
-        taken.unwrap();
+        second.link(Path::new("f"), Path::new("g")).unwrap();
         assert!(first.exists(Path::new("g")).unwrap());
         let _owned = OsDisk::open(&root).unwrap();
         OsDisk::open_shared(&root).unwrap();

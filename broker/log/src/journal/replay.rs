@@ -113,8 +113,11 @@ fn needed_frames(blocks: &[Block]) -> Result<(Vec<FrameRef>, u64), LogError> {
             frames.extend(scan_frames(path, &**file, block, salt)?);
         }
     }
-    let live_from = frames.iter().map(|frame| frame.header.live_from).max();
-    let live_from = live_from.unwrap_or_default();
+    let live_from = frames
+        .iter()
+        .map(|frame| frame.header.live_from)
+        .max()
+        .unwrap_or_default();
     frames.retain(|frame| frame.header.number >= live_from);
     frames.sort_by_key(|frame| frame.header.number);
     let needed = frames
@@ -160,8 +163,9 @@ impl Replay<'_> {
     }
 
     fn replay_item(&mut self, replay_item: &Run, frame: &[u8]) -> Result<(), LogError> {
-        let bytes = frame.get(replay_item.bytes.clone());
-        let bytes = bytes.expect("an item lies within its frame");
+        let bytes = frame
+            .get(replay_item.bytes.clone())
+            .expect("an item lies within its frame");
         let path = files::offset_path(replay_item.key, replay_item.base, LOG);
         let segment = match self.segments.get(&path) {
             Some(segment) => segment,
@@ -181,8 +185,9 @@ impl Replay<'_> {
         let Some(segment) = segment else {
             return Ok(());
         };
-        let written = segment.write_at(&[bytes], replay_item.position);
-        written.map_err(LogError::io("write", &path))?;
+        segment
+            .write_at(&[bytes], replay_item.position)
+            .map_err(LogError::io("write", &path))?;
         self.report.bytes += bytes.len() as u64;
         let last = self.ends.entry(replay_item.key).or_insert(replay_item.end);
         *last = replay_item.end.max(*last);
@@ -289,8 +294,9 @@ fn scan_frames(
 
 fn read_frame(path: &Path, file: &dyn DiskFile, frame: &FrameRef) -> Result<Vec<u8>, LogError> {
     let mut bytes = vec![0; frame.header.len];
-    let got = file.read_at(&mut bytes, frame.position);
-    let got = got.map_err(LogError::io("read", path))?;
+    let got = file
+        .read_at(&mut bytes, frame.position)
+        .map_err(LogError::io("read", path))?;
     bytes.truncate(got);
     Ok(bytes)
 }

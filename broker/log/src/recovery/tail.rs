@@ -46,8 +46,9 @@ impl LogOpener {
     /// Removes temporary files. A stale `state` file stays until the next shutdown overwrites it:
     /// it is ignored after an unclean shutdown, and removing ten thousand takes seconds.
     fn remove_temporary_files(&self) -> Result<(), LogError> {
-        let mut temporary = self.files.temporary.iter();
-        temporary
+        self.files
+            .temporary
+            .iter()
             .try_for_each(|name| files::remove(&*self.env.disk, &files::named_path(self.key, name)))
     }
 }
@@ -108,8 +109,9 @@ impl<'a> Recovery<'a> {
         for base in files::PartitionFiles::from_listing(listed).segments {
             let path = files::offset_path(opener.key, base, LOG);
             let file = opener.env.disk.open(&path, false);
-            let len = file.and_then(|file| file.len());
-            let len = len.map_err(LogError::io("stat", &path))?;
+            let len = file
+                .and_then(|file| file.len())
+                .map_err(LogError::io("stat", &path))?;
             segment_files.push(SegmentFile { base, len });
         }
         let has_batches = segment_files.iter().any(|file| file.len > 0);
@@ -131,8 +133,11 @@ impl<'a> Recovery<'a> {
                 // The file may have been renamed but not synced, and segments below the start are
                 // about to be deleted.
                 if first.is_some_and(|first| first < starts.local) {
-                    let synced = opener.env.disk.sync_dir(&dir);
-                    synced.map_err(LogError::io("sync", &dir))?;
+                    opener
+                        .env
+                        .disk
+                        .sync_dir(&dir)
+                        .map_err(LogError::io("sync", &dir))?;
                 }
                 // Lower records were deleted or tiered. Their offsets are never reused, regardless
                 // of the mark.
@@ -224,10 +229,9 @@ impl<'a> Recovery<'a> {
         if self.epochs.is_none() || self.mark == Offset::MAX {
             return 0;
         }
-        let later = self
-            .segment_files
-            .partition_point(|file| file.base <= self.mark);
-        later.saturating_sub(1)
+        self.segment_files
+            .partition_point(|file| file.base <= self.mark)
+            .saturating_sub(1)
     }
 
     fn next_base(&self, at: usize) -> Option<Offset> {
@@ -302,8 +306,11 @@ impl<'a> Recovery<'a> {
         let opener = self.opener;
         let next_base = self.next_base(at);
         let path = files::offset_path(opener.key, base, LOG);
-        let file = opener.env.files.get(&*opener.env.disk, &path);
-        let file = file.map_err(LogError::io("open", &path))?;
+        let file = opener
+            .env
+            .files
+            .get(&*opener.env.disk, &path)
+            .map_err(LogError::io("open", &path))?;
         let epochs = self.epochs.clone();
         let context = BatchContext {
             epochs: epochs.as_ref(),
@@ -403,8 +410,9 @@ impl<'a> Recovery<'a> {
         let mut nonzero_bytes = 0;
         let mut position = range.start;
         while position < range.end {
-            let got = file.read_at(&mut buffer, position);
-            let got = got.map_err(LogError::io("read", path))?;
+            let got = file
+                .read_at(&mut buffer, position)
+                .map_err(LogError::io("read", path))?;
             if got == 0 {
                 break;
             }

@@ -129,8 +129,9 @@ impl Scenario {
     }
 
     fn files(&self, wanted: impl Fn(&str) -> bool) -> Vec<(PathBuf, u64)> {
-        let files = self.disk.files().into_iter();
-        files
+        self.disk
+            .files()
+            .into_iter()
             .map(|(path, bytes)| (path, bytes.len() as u64))
             .filter(|(path, _)| wanted(path.to_str().unwrap()))
             .collect()
@@ -183,8 +184,8 @@ impl Scenario {
     }
 
     fn batch_at(&self, file: &Path, byte: u64) -> &BatchLocation {
-        let mut batches = self.batches.iter();
-        batches
+        self.batches
+            .iter()
             .find(|batch| batch.file == *file && batch.bytes.contains(&byte))
             .unwrap()
     }
@@ -276,8 +277,11 @@ fn damage_below_the_mark_loses_exactly_what_it_hit() {
                     "{context}"
                 );
                 assert_eq!(log.end().get(), scenario.end, "{context}");
-                let damaged = log.damaged().into_iter();
-                let damaged: Vec<_> = damaged.map(|r| r.start.get()..r.end.get()).collect();
+                let damaged: Vec<_> = log
+                    .damaged()
+                    .into_iter()
+                    .map(|r| r.start.get()..r.end.get())
+                    .collect();
                 assert_eq!(damaged, lost, "{context}");
             }
         });
@@ -523,8 +527,8 @@ fn damaged_producer_snapshot_changes_no_result() {
             epoch: 2,
             base_sequence,
         };
-        let sequences = (0..800).step_by(9);
-        sequences
+        (0..800)
+            .step_by(9)
             .map(|at| log.check_producer(&batch_of(identity(at), 1, 0), NOW))
             .collect()
     };

@@ -80,9 +80,13 @@ fn a_partial_write_on_a_full_disk_is_truncated() {
 }
 
 fn segment_bytes(fixture: &Fixture) -> u64 {
-    let files = fixture.disk.files().into_iter();
-    let segments = files.filter(|(path, _)| path.extension().is_some_and(|kind| kind == "log"));
-    segments.map(|(_, bytes)| bytes.len() as u64).sum()
+    fixture
+        .disk
+        .files()
+        .into_iter()
+        .filter(|(path, _)| path.extension().is_some_and(|kind| kind == "log"))
+        .map(|(_, bytes)| bytes.len() as u64)
+        .sum()
 }
 
 #[test]

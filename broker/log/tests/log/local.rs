@@ -40,8 +40,10 @@ fn drop_local(log: &mut Log, to: Offset) {
 }
 
 fn ends(log: &Log) -> Vec<Offset> {
-    let sealed = log.sealed(Offset::MAX).into_iter();
-    sealed.map(|segment| segment.end_offset).collect()
+    log.sealed(Offset::MAX)
+        .into_iter()
+        .map(|segment| segment.end_offset)
+        .collect()
 }
 
 fn not_local(result: Result<impl Sized, LogError>) -> (u64, u64) {

@@ -173,9 +173,8 @@ fn the_state_is_the_same_after_a_stop_a_crash_and_a_truncation() {
 }
 
 fn checks(log: &Log) -> Vec<ProducerCheck> {
-    let batches =
-        (0..7).flat_map(|id| (0..30).map(move |sequence| producer_batch(id, 0, sequence, 1)));
-    batches
+    (0..7)
+        .flat_map(|id| (0..30).map(move |sequence| producer_batch(id, 0, sequence, 1)))
         .map(|batch| log.check_producer(&batch, NOW))
         .collect()
 }

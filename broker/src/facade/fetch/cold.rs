@@ -89,8 +89,10 @@ impl Broker {
     /// Whether the local copy is damaged and the tier also has the records.
     fn is_damaged_copy(&self, read: &PartitionRead) -> bool {
         let damaged = matches!(read.error(), Some(LogError::DataLoss { .. }));
-        let at = read.entry.as_ref().filter(|_| damaged);
-        at.is_some_and(|(entry, from)| self.is_in_tier(&entry.partition, *from))
+        read.entry
+            .as_ref()
+            .filter(|_| damaged)
+            .is_some_and(|(entry, from)| self.is_in_tier(&entry.partition, *from))
     }
 
     async fn read_cold_one(

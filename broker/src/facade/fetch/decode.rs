@@ -200,8 +200,10 @@ struct UndecodableBatch {
 fn wire_bytes(record: &Record) -> usize {
     const FIELDS: usize = 32;
     let len = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
-    let headers = record.headers.iter();
-    let headers = headers.map(|header| FIELDS + header.name.len() + len(&header.value));
+    let headers = record
+        .headers
+        .iter()
+        .map(|header| FIELDS + header.name.len() + len(&header.value));
     FIELDS + len(&record.key) + len(&record.value) + headers.sum::<usize>()
 }
 

@@ -181,8 +181,9 @@ impl FetchedPartition {
             Ok(Payload::Records(records)) => {
                 let len =
                     |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
-                let records = records.iter().map(|stored| &stored.record);
                 records
+                    .iter()
+                    .map(|stored| &stored.record)
                     .map(|record| 1 + len(&record.key) + len(&record.value))
                     .sum()
             }

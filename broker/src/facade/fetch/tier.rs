@@ -89,8 +89,9 @@ impl Broker {
             tier.find_time(key, number, log_start, timestamp_ms, DECODED_BYTES_MAX)
                 .await
         };
-        let found = with_read_timeout(key, find).await;
-        let found = found.map_err(|source| self.tier_error(partition, source))?;
+        let found = with_read_timeout(key, find)
+            .await
+            .map_err(|source| self.tier_error(partition, source))?;
         Ok(found.filter(|(offset, _)| *offset < local_start))
     }
 
@@ -103,8 +104,11 @@ impl Broker {
         // A deposed leader that does not know it yet may read with a stale head whose objects have
         // since been deleted.
         let now_ms = self.clock.now().monotonic_ms;
-        let confirmed = self.tier.as_ref().filter(|_| is_missing);
-        let confirmed = confirmed.map(|tier| tier.fence.check_confirmed(now_ms));
+        let confirmed = self
+            .tier
+            .as_ref()
+            .filter(|_| is_missing)
+            .map(|tier| tier.fence.check_confirmed(now_ms));
         let source = match confirmed {
             Some(Err(unconfirmed)) => unconfirmed,
             _ => source,

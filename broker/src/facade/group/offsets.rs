@@ -44,8 +44,9 @@ impl Broker {
         principal: &Principal,
         group: &GroupKey,
     ) -> Result<(), BrokerError> {
-        let deleted = self.group_request(principal, group, Request::Delete);
-        deleted.await.map(drop)
+        self.group_request(principal, group, Request::Delete)
+            .await
+            .map(drop)
     }
 
     /// Returns the group's progress in each of `partitions`, in order, or in all partitions that

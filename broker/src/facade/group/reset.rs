@@ -107,11 +107,13 @@ impl Broker {
     ) -> Result<(), BrokerError> {
         let mut moved: Vec<&mut OffsetReset> =
             resets.iter_mut().filter(|reset| reset.to.is_ok()).collect();
-        let offsets = moved.iter().filter_map(|reset| {
-            let committed = CommittedOffset::at(*reset.to.as_ref().ok()?);
-            Some((reset.partition.key(), committed))
-        });
-        let offsets: Vec<_> = offsets.collect();
+        let offsets: Vec<_> = moved
+            .iter()
+            .filter_map(|reset| {
+                let committed = CommittedOffset::at(*reset.to.as_ref().ok()?);
+                Some((reset.partition.key(), committed))
+            })
+            .collect();
         if offsets.is_empty() {
             return Ok(());
         }

@@ -21,8 +21,9 @@ impl Broker {
             Reason::StorageRolledBack | Reason::JournalDamaged
                 if finding.severity < Severity::Critical =>
             {
-                let mut partitions = image.all_partitions();
-                partitions.all(|(_, it)| !it.replicas.contains(&own_id) || it.isr.contains(&own_id))
+                image
+                    .all_partitions()
+                    .all(|(_, it)| !it.replicas.contains(&own_id) || it.isr.contains(&own_id))
             }
             Reason::DataLoss | Reason::TierObjectLost | Reason::PartitionOffline => {
                 is_deleted(&image, &finding.subject)

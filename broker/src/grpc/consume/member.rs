@@ -232,9 +232,9 @@ impl Member {
             epoch,
             ..self.caller.clone()
         };
-        let start_positions =
-            broker.start_positions(principal, &self.group, &member, new, self.start);
-        let mut start_positions = start_positions.await?;
+        let mut start_positions = broker
+            .start_positions(principal, &self.group, &member, new, self.start)
+            .await?;
         for (partition, offset) in &mut start_positions.read {
             if let (Ok(offset), Some(position)) = (offset, positions.get(&partition.key())) {
                 *offset = *position;
@@ -312,8 +312,13 @@ impl Member {
                 .unwrap_or(Rejection::UnknownPartition { partition: key })
                 .into());
         }
-        let resolved = self.broker.resolve(vec![Ok((partition, position))]).await;
-        let resolved = resolved.into_iter().next().expect("one result per query");
+        let resolved = self
+            .broker
+            .resolve(vec![Ok((partition, position))])
+            .await
+            .into_iter()
+            .next()
+            .expect("one result per query");
         Ok((key, resolved?.offset))
     }
 }

@@ -135,10 +135,10 @@ fn subscription(
     topics: &[String],
     pattern: &str,
 ) -> Result<Subscription, BrokerError> {
-    let topics = topics
+    let topics: Vec<TopicName> = topics
         .iter()
-        .map(|topic| broker.topic_name("topics", topic));
-    let topics: Vec<TopicName> = topics.collect::<Result<_, _>>()?;
+        .map(|topic| broker.topic_name("topics", topic))
+        .collect::<Result<_, _>>()?;
     if let Some(topic) = topics.iter().find(|it| !broker.image().can_store(it)) {
         let message =
             format!("create {topic} first, because its name needs a higher feature level");

@@ -77,10 +77,11 @@ impl Responses {
             let mut responses = responses?;
             let message = responses.next().await.transpose()?;
             let is_last = matches!(message, Err(_) | Ok(Message::Draining(_)));
-            let response = message.map(|message| v1::ConsumeResponse {
-                message: Some(message),
-            });
-            let response = response.map_err(|error| status::status(&error));
+            let response = message
+                .map(|message| v1::ConsumeResponse {
+                    message: Some(message),
+                })
+                .map_err(|error| status::status(&error));
             Some((response, Some(responses).filter(|_| !is_last)))
         })
     }

@@ -37,11 +37,13 @@ fn topic_defaults(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
     let image = caller.broker.image();
     let two_in_sync = image.default_min_in_sync_is_two(image.default_replication_factor());
     let defaults = Defaults::new(caller, two_in_sync);
-    let entries = KAFKA_KEYS.iter().filter_map(|key| {
-        let entry = entry(key.broker_key?, key.syntax.into(), defaults.synonyms(key));
-        Some(read_only(entry))
-    });
-    entries.collect()
+    KAFKA_KEYS
+        .iter()
+        .filter_map(|key| {
+            let entry = entry(key.broker_key?, key.syntax.into(), defaults.synonyms(key));
+            Some(read_only(entry))
+        })
+        .collect()
 }
 
 /// Builds an entry. A value that differs from Kafka's default is reported as explicitly configured.

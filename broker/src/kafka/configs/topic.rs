@@ -60,8 +60,9 @@ impl Defaults {
             _ if configured == built_in => None,
             _ => configured.map(|value| Source::Broker.synonym(name, value)),
         };
-        let last = built_in.filter(|_| !NULL_BY_DEFAULT.contains(&name));
-        let last = last.map(|value| Source::Default.synonym(name, value));
+        let last = built_in
+            .filter(|_| !NULL_BY_DEFAULT.contains(&name))
+            .map(|value| Source::Default.synonym(name, value));
         first.into_iter().chain(last).collect()
     }
 }
@@ -82,8 +83,9 @@ pub(in crate::kafka) fn of_topic(
     let has_tier = caller.settings.tier.is_some();
     config.tiering = config.tiering.filter(|tiering| has_tier || !tiering);
     KAFKA_KEYS.iter().filter_map(move |key| {
-        let topic_value = config.kafka_value(key);
-        let topic_value = topic_value.map(|value| Source::Topic.synonym(key.name, value));
+        let topic_value = config
+            .kafka_value(key)
+            .map(|value| Source::Topic.synonym(key.name, value));
         let synonyms = topic_value
             .into_iter()
             .chain(defaults.synonyms(key))

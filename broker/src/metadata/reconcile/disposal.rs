@@ -13,8 +13,9 @@ impl Reconciler {
     pub(crate) fn open_removed(&mut self, clean: bool) -> Result<(), LogError> {
         let mut removed = self.trash.stored_replicas()?;
         removed.retain(|key| {
-            let partition = self.image.partition(*key);
-            partition.is_some_and(|it| !it.replicas.contains(&self.own_id))
+            self.image
+                .partition(*key)
+                .is_some_and(|it| !it.replicas.contains(&self.own_id))
         });
         self.open(&removed, clean);
         self.removed.extend(removed);

@@ -47,8 +47,10 @@ impl Shard {
             self.last_tick_ms = now.monotonic_ms;
         }
         self.last_follower_tick_ms = now.monotonic_ms;
-        let slots = self.slots.iter();
-        let slots = slots.filter(|(_, slot)| all || slot.replica.needs_tick());
+        let slots = self
+            .slots
+            .iter()
+            .filter(|(_, slot)| all || slot.replica.needs_tick());
         let keys: Vec<PartitionKey> = slots.map(|(key, _)| *key).collect();
         for key in keys {
             self.push(key, Input::Tick);

@@ -279,8 +279,9 @@ fn the_tail_cache_does_not_serve_deleted_records() {
     };
     let tails = TailCache::default();
     let read = |from| {
-        let read = partition.read_now(Offset::new(from), 1 << 20, &tails);
-        read.map(|(slice, _)| (slice.bytes.as_ptr(), slice.next_offset.get()))
+        partition
+            .read_now(Offset::new(from), 1 << 20, &tails)
+            .map(|(slice, _)| (slice.bytes.as_ptr(), slice.next_offset.get()))
     };
     let (first, next) = read(0).unwrap();
     assert_eq!(next, 2);

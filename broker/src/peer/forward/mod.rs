@@ -52,7 +52,8 @@ impl Forwarding {
     }
 
     fn channel_for(&self, broker: BrokerId, traffic: Traffic) -> Result<PeerChannel, Status> {
-        let channel = self.peers.for_traffic(&(self.image)(), broker, traffic);
-        channel.ok_or_else(|| Status::unavailable("the address of the other broker is not known"))
+        self.peers
+            .for_traffic(&(self.image)(), broker, traffic)
+            .ok_or_else(|| Status::unavailable("the address of the other broker is not known"))
     }
 }

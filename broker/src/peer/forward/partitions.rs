@@ -53,19 +53,23 @@ impl Forwarding {
             let fetched = service.fetch(with_timeout(params.wait, request)).await?;
             Ok::<_, Status>(fetched.into_inner().partitions)
         };
-        let fetched = fetched.await.unwrap_or_else(|status| {
-            tracing::info!(%leader, %status, "cannot fetch from the partitions' leader");
-            Vec::new()
-        });
-        let mut fetched = fetched.into_iter();
-        let responses = entries.iter().map(|entry| match fetched.next() {
-            Some(data) => fetched_partition(data, entry),
-            None => FetchedPartition::failed(leader_unreachable(
-                entry.partition.topic(),
-                entry.partition.key().index,
-            )),
-        });
-        responses.collect()
+        let mut fetched = fetched
+            .await
+            .unwrap_or_else(|status| {
+                tracing::info!(%leader, %status, "cannot fetch from the partitions' leader");
+                Vec::new()
+            })
+            .into_iter();
+        entries
+            .iter()
+            .map(|entry| match fetched.next() {
+                Some(data) => fetched_partition(data, entry),
+                None => FetchedPartition::failed(leader_unreachable(
+                    entry.partition.topic(),
+                    entry.partition.key().index,
+                )),
+            })
+            .collect()
     }
 
     /// Resolves a position on the partition's leader.
@@ -81,15 +85,16 @@ impl Forwarding {
                 position: Some(convert::position_to_wire(position)),
             }],
         };
-        let response = self.call_topic_service(partition.leader, |mut service| async move {
-            let response = service
-                .list_offsets(with_timeout(Duration::ZERO, request))
-                .await?;
-            Ok(response.into_inner().offsets.pop())
-        });
-        let response = response.await.flatten();
-        let response =
-            response.ok_or_else(|| leader_unreachable(&partition.topic, partition.key.index))?;
+        let response = self
+            .call_topic_service(partition.leader, |mut service| async move {
+                let response = service
+                    .list_offsets(with_timeout(Duration::ZERO, request))
+                    .await?;
+                Ok(response.into_inner().offsets.pop())
+            })
+            .await
+            .flatten()
+            .ok_or_else(|| leader_unreachable(&partition.topic, partition.key.index))?;
         if let Some(error) = response.error {
             return Err(remote_error(error, position));
         }
@@ -119,15 +124,16 @@ impl Forwarding {
                 before_offset: before.map_or(-1, Offset::to_i64),
             }],
         };
-        let deleted = self.call_topic_service(partition.leader, |mut service| async move {
-            let deleted = service
-                .delete_records(with_timeout(Duration::ZERO, request))
-                .await?;
-            Ok(deleted.into_inner().partitions.pop())
-        });
-        let deleted = deleted.await.flatten();
-        let deleted =
-            deleted.ok_or_else(|| leader_unreachable(&partition.topic, partition.key.index))?;
+        let deleted = self
+            .call_topic_service(partition.leader, |mut service| async move {
+                let deleted = service
+                    .delete_records(with_timeout(Duration::ZERO, request))
+                    .await?;
+                Ok(deleted.into_inner().partitions.pop())
+            })
+            .await
+            .flatten()
+            .ok_or_else(|| leader_unreachable(&partition.topic, partition.key.index))?;
         match deleted.error {
             Some(error) => Err(remote_error(error, Position::Earliest)),
             None => Ok(Offset::from_i64(deleted.log_start_offset).unwrap_or_default()),
@@ -157,8 +163,8 @@ impl Forwarding {
         call: impl FnOnce(TopicServiceClient<crate::peer::PeerChannel>) -> F,
     ) -> Option<T> {
         let requested = async { call(TopicServiceClient::new(self.channel(leader)?)).await };
-        let response = requested.await;
-        response
+        requested
+            .await
             .inspect_err(|status| tracing::info!(%leader, %status, "cannot reach a broker"))
             .ok()
     }

@@ -142,8 +142,8 @@ impl ForwardServer {
             // Forwarded batches have their own budget, which local clients cannot exhaust, so two
             // brokers never wait for each other.
             let memory = self.broker.reserve(request.batch.len()).await;
-            let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize);
-            let batch = batch.map_err(|error| rejected(Reason::InvalidBatch, error.to_string()))?;
+            let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize)
+                .map_err(|error| rejected(Reason::InvalidBatch, error.to_string()))?;
             let Some(partition) = self.broker.partition_by_key(key) else {
                 let result = Err(Rejection::NotLeader);
                 drop(replies.send(StreamReply { slot, result }));

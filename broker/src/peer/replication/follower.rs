@@ -89,11 +89,11 @@ impl Followers {
         was_connected: &mut bool,
     ) -> Result<std::convert::Infallible, Status> {
         let image = (self.image)();
-        let channel = (self.connect)(&image, leader);
-        let channel = channel.ok_or_else(|| Status::unavailable("its address is not known"))?;
-        let registration = image.broker(self.own_id);
-        let registration =
-            registration.ok_or_else(|| Status::unavailable("this broker is not registered"))?;
+        let channel = (self.connect)(&image, leader)
+            .ok_or_else(|| Status::unavailable("its address is not known"))?;
+        let registration = image
+            .broker(self.own_id)
+            .ok_or_else(|| Status::unavailable("this broker is not registered"))?;
         let (requests, body) = mpsc::channel(1);
         let follower = v1::ReplicateFollower {
             cluster_id: self.cluster.to_string(),
@@ -164,8 +164,10 @@ async fn send_fetches(
     loop {
         // Reserve the slot before building the message, so that changes in the meantime are
         // coalesced.
-        let permit = requests.reserve().await;
-        let permit = permit.map_err(|_| Status::unavailable("the connection is closed"))?;
+        let permit = requests
+            .reserve()
+            .await
+            .map_err(|_| Status::unavailable("the connection is closed"))?;
         let updates = queue.updates(REPLICATION_FETCHES_PER_MESSAGE).await;
         permit.send(v1::ReplicateRequest {
             follower: None,

@@ -112,8 +112,10 @@ impl Leaders {
         fetch_sender: &mpsc::Sender<Result<Vec<FetchUpdate>, Status>>,
     ) -> Result<(), Status> {
         loop {
-            let updates = request.fetches.iter().map(wire::decode_fetch);
-            let mut updates = updates
+            let mut updates = request
+                .fetches
+                .iter()
+                .map(wire::decode_fetch)
                 .collect::<Result<Vec<FetchUpdate>, _>>()
                 .map_err(|error| rejected(Reason::InvalidRequest, error.to_string()))?;
             for FetchUpdate { key, fetch, .. } in &updates {

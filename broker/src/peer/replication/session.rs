@@ -259,9 +259,10 @@ impl Session {
             }
             Update::Divergence(diverged) => {
                 let view = published.as_ref()?.view.clone();
-                let read = tokio::task::spawn_blocking(move || diverged.with_producers(&view));
-                let read = read.await.unwrap_or(Err(LogError::Failed));
-                read.map(|diverged| divergence = Some(wire::encode_divergence(&diverged)))
+                tokio::task::spawn_blocking(move || diverged.with_producers(&view))
+                    .await
+                    .unwrap_or(Err(LogError::Failed))
+                    .map(|diverged| divergence = Some(wire::encode_divergence(&diverged)))
             }
             Update::Records => {
                 let view = &published.as_ref()?.view;
@@ -386,6 +387,7 @@ async fn read(view: LogView, from: Offset, bytes_max: usize) -> Result<ReadSlice
     if let Some(slice) = view.read_nowait(from, Offset::MAX, bytes_max) {
         return Ok(slice);
     }
-    let read = tokio::task::spawn_blocking(move || view.read_copy(from, bytes_max));
-    read.await.unwrap_or(Err(LogError::Failed))
+    tokio::task::spawn_blocking(move || view.read_copy(from, bytes_max))
+        .await
+        .unwrap_or(Err(LogError::Failed))
 }

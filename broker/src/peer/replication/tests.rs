@@ -26,8 +26,7 @@ fn a_follower_copies_its_leaders_log_byte_for_byte() {
     let (leader, follower) = nodes.leader_and_follower(key(0));
     // Small batches, and one that needs its own frame.
     for bytes in [10, 1_000, 200_000, 1] {
-        let stored = nodes.run(leader.append(key(0), Acks::All, bytes));
-        stored.unwrap();
+        nodes.run(leader.append(key(0), Acks::All, bytes)).unwrap();
     }
     let end = Offset::new(4);
     nodes.run(follower.until(key(0), |published| published.view.end() == end));

@@ -63,11 +63,13 @@ fn create_topic(broker: &OpenData) {
         config: TopicConfig::default(),
         create_time_ms: 1,
     });
-    let runtime = tokio::runtime::Builder::new_current_thread().build();
-    runtime.unwrap().block_on(async {
-        broker.metadata.propose(command).await.unwrap();
-        broker.metadata.reconciled().await;
-    });
+    tokio::runtime::Builder::new_current_thread()
+        .build()
+        .unwrap()
+        .block_on(async {
+            broker.metadata.propose(command).await.unwrap();
+            broker.metadata.reconciled().await;
+        });
 }
 
 fn end(broker: &OpenData) -> u64 {

@@ -92,8 +92,10 @@ async fn propose(
         heads: heads.collect(),
     };
     let result = metadata.propose(command).await;
-    let rejected = result.map_err(|error| error.to_string())?.rejected;
-    let rejected = rejected.into_iter();
+    let rejected = result
+        .map_err(|error| error.to_string())?
+        .rejected
+        .into_iter();
     Ok(rejected
         .map(|(key, reason)| (key, reason.to_string()))
         .collect())

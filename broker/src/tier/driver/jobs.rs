@@ -146,7 +146,9 @@ fn unavailable(url: &str, detail: &str) -> TierError {
 
 /// Returns the size of the segment to upload.
 fn segment_bytes(job: &UploadJob, view: &TierView) -> u64 {
-    let segments = view.sealed.iter();
-    let mut segments = segments.filter(|segment| segment.base_offset == job.base_offset);
+    let mut segments = view
+        .sealed
+        .iter()
+        .filter(|segment| segment.base_offset == job.base_offset);
     segments.next().map_or(0, |segment| segment.size_bytes)
 }

@@ -142,8 +142,9 @@ impl Opener {
     /// read in the middle of an update, the next check picks up the rest.
     fn open(&self, is_open: bool) -> Option<Arc<dyn Store>> {
         let denied = |error: anyhow::Error| self.open_error(StoreErrorKind::Denied, &error);
-        let credentials = self.credentials_dir.as_deref();
-        let credentials = credentials
+        let credentials = self
+            .credentials_dir
+            .as_deref()
             .map(|dir| Credentials::read(dir, &self.url).map_err(denied))
             .transpose();
         let is_same = matches!(&credentials, Ok(Some(read)) if self.state().credentials.as_ref() == Some(read));
@@ -180,9 +181,8 @@ impl Opener {
             chunk_bytes: self.options.part_bytes,
             concurrent: self.options.parts_max,
         };
-        let operator = operator(&self.url, credentials, &self.options, &self.metrics);
-        let operator =
-            operator.map_err(|error| self.open_error(StoreErrorKind::NoStore, &error))?;
+        let operator = operator(&self.url, credentials, &self.options, &self.metrics)
+            .map_err(|error| self.open_error(StoreErrorKind::NoStore, &error))?;
         Ok(Arc::new(ObjectStore::new(operator, write)?))
     }
 

@@ -314,8 +314,12 @@ async fn the_acl_apis_report_that_security_is_disabled() {
 #[tokio::test]
 async fn a_topic_that_a_client_expects_to_be_created_has_a_finding_until_it_exists() {
     async fn missing(harness: &mut Harness) -> Vec<v1::Finding> {
-        let health = harness.cluster.get_health(v1::GetHealthRequest {}).await;
-        let mut health = health.unwrap().into_inner();
+        let mut health = harness
+            .cluster
+            .get_health(v1::GetHealthRequest {})
+            .await
+            .unwrap()
+            .into_inner();
         assert!(health.healthy);
         health.findings.retain(|it| it.reason == "TOPIC_MISSING");
         health.findings

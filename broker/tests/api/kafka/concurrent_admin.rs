@@ -42,8 +42,11 @@ async fn update(
         config
     });
     let request = message!(UpdateTopicRequest { topic });
-    let response = harness.topics.clone().update_topic(request).await;
-    response
+    harness
+        .topics
+        .clone()
+        .update_topic(request)
+        .await
         .map(|it| it.into_inner().topic.unwrap())
         .map_err(|it| crate::reason(&it))
 }

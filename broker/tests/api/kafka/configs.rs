@@ -128,9 +128,11 @@ async fn describe(kafka: &mut Client, kind: i8, name: &str) -> DescribeConfigsRe
 
 /// Returns the topic's overrides as `key=value`.
 pub(super) async fn overridden(kafka: &mut Client, topic: &str) -> Vec<String> {
-    let configs = describe(kafka, TOPIC, topic).await.configs.into_iter();
-    let overridden = configs.filter(|config| config.config_source == 1);
-    overridden
+    describe(kafka, TOPIC, topic)
+        .await
+        .configs
+        .into_iter()
+        .filter(|config| config.config_source == 1)
         .map(|it| format!("{}={}", it.name, it.value.unwrap()))
         .collect()
 }

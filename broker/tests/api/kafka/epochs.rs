@@ -17,8 +17,11 @@ async fn epoch_ends(harness: &Harness) -> Vec<(i32, i64)> {
         .with_partitions(partitions.collect());
     let request = OffsetForLeaderEpochRequest::default().with_topics(vec![topic]);
     let response = Client::connect(harness).await.call(4, &request).await;
-    let ends = response.topics[0].partitions.iter();
-    ends.map(|end| (end.leader_epoch, end.end_offset)).collect()
+    response.topics[0]
+        .partitions
+        .iter()
+        .map(|end| (end.leader_epoch, end.end_offset))
+        .collect()
 }
 
 #[tokio::test]

@@ -50,8 +50,8 @@ async fn store(broker: &Harness, request: &ProduceRequest) {
         let mut kafka = Client::connect(broker).await;
         let response = AssertUnwindSafe(kafka.call(12, request))
             .catch_unwind()
-            .await;
-        let response = response.map_err(|_| "the connection closed")?;
+            .await
+            .map_err(|_| "the connection closed")?;
         let parts = &response.responses[0].partition_responses;
         let codes: Vec<i16> = parts.iter().map(|part| part.error_code).collect();
         observe(codes, |codes| codes.iter().all(|code| *code == 0))

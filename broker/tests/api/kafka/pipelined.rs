@@ -22,8 +22,11 @@ fn batch_with_sequence(base_sequence: i32) -> Bytes {
 }
 
 async fn codes(kafka: &mut Client, batches: &[Bytes]) -> Vec<i16> {
-    let stored = produce(kafka, "t", batches).await;
-    stored.into_iter().map(|(code, _)| code).collect()
+    produce(kafka, "t", batches)
+        .await
+        .into_iter()
+        .map(|(code, _)| code)
+        .collect()
 }
 
 #[tokio::test]

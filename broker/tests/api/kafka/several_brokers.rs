@@ -59,8 +59,10 @@ async fn ongoing_reassignments(kafka: &mut Client) -> Vec<[Vec<BrokerId>; 3]> {
     let response = kafka
         .call(0, &ListPartitionReassignmentsRequest::default())
         .await;
-    let partitions = response.topics.into_iter().flat_map(|it| it.partitions);
-    partitions
+    response
+        .topics
+        .into_iter()
+        .flat_map(|it| it.partitions)
         .map(|it| [it.replicas, it.adding_replicas, it.removing_replicas])
         .collect()
 }
@@ -308,8 +310,10 @@ async fn producers(kafka: &mut Client) -> Result<Vec<(i64, i32, i32)>, Code> {
         )
         .await;
     let partition = &response.topics[0].partitions[0];
-    let producers = partition.active_producers.iter();
-    let producers = producers.map(|it| (it.producer_id.0, it.producer_epoch, it.last_sequence));
+    let producers = partition
+        .active_producers
+        .iter()
+        .map(|it| (it.producer_id.0, it.producer_epoch, it.last_sequence));
     Code::try_from_code(partition.error_code).map_or(Ok(producers.collect()), Err)
 }
 

@@ -137,8 +137,14 @@ async fn an_unsupported_value_is_rejected_with_its_kafka_key() {
 }
 
 async fn get(harness: &mut Harness, name: &str) -> v1::Topic {
-    let response = harness.topics.get_topic(message!(GetTopicRequest { name }));
-    response.await.unwrap().into_inner().topic.unwrap()
+    harness
+        .topics
+        .get_topic(message!(GetTopicRequest { name }))
+        .await
+        .unwrap()
+        .into_inner()
+        .topic
+        .unwrap()
 }
 
 async fn update(harness: &mut Harness, config: v1::TopicConfig, paths: &[&str]) {

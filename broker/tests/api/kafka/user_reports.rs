@@ -40,15 +40,15 @@ async fn create(kafka: &mut Client, topic: CreatableTopic) {
 /// Produces one record to partition 0, and retries the errors that clients retry for a new topic.
 async fn append(kafka: &mut Client, topic: &str, value: &str) -> i64 {
     let sent = [batch(&[value]).bytes().clone()];
-    let stored = WAIT.until("the record is stored", async || {
+    WAIT.until("the record is stored", async || {
         let (code, offset) = produce(kafka, topic, &sent).await[0];
         assert!(
             [0, UNKNOWN_TOPIC, NOT_LEADER_OR_FOLLOWER].contains(&code),
             "{topic}: {code}"
         );
         (code == 0).then_some(offset)
-    });
-    stored.await
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -147,8 +147,10 @@ async fn the_first_partition_of_a_fetch_gets_a_batch_regardless_of_the_limits() 
             .with_max_bytes(1_000)
             .with_topics(fetched.into());
         let response = kafka.call(12, &request).await;
-        let sizes = response.responses.iter();
-        let sizes = sizes.map(|it| it.partitions[0].records.as_ref().map_or(0, Bytes::len));
+        let sizes = response
+            .responses
+            .iter()
+            .map(|it| it.partitions[0].records.as_ref().map_or(0, Bytes::len));
         let one_batch = batch(&[&"x".repeat(topics[0].1)]).bytes().len();
         assert_eq!(sizes.collect::<Vec<_>>(), [one_batch, 0, 0]);
         topics.rotate_left(1);

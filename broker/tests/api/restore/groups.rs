@@ -35,8 +35,8 @@ async fn a_group_resumes_at_its_offsets_clamped_to_the_restored_records() {
     // The memory limit does not apply to restored groups.
     let new = TestBroker::start_without_group_memory(dir.path().to_owned(), &bucket).await;
     let committed = |offsets: Vec<v1::GroupOffset>| {
-        let offsets = offsets.into_iter();
         offsets
+            .into_iter()
             .map(|it| (it.partition, it.offset))
             .collect::<Vec<_>>()
     };

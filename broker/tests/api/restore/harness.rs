@@ -69,8 +69,10 @@ impl Bucket {
 
     /// Returns the keys that start with `prefix`.
     pub(crate) fn keys(&self, prefix: &str) -> Vec<String> {
-        let objects = self.objects().into_keys();
-        objects.filter(|key| key.starts_with(prefix)).collect()
+        self.objects()
+            .into_keys()
+            .filter(|key| key.starts_with(prefix))
+            .collect()
     }
 
     /// Waits for an object whose key contains `part`.
@@ -219,8 +221,9 @@ impl TestBroker {
         change: impl FnOnce(&mut Settings),
     ) -> TestBroker {
         let temp_dir = tempfile::tempdir().unwrap();
-        let running = start_with_overrides(temp_dir.path(), bucket, true, &[], change);
-        let running = running.await.unwrap();
+        let running = start_with_overrides(temp_dir.path(), bucket, true, &[], change)
+            .await
+            .unwrap();
         let dir = temp_dir.path().to_owned();
         TestBroker::connect(running, dir, bucket, Some(temp_dir)).await
     }
@@ -289,8 +292,9 @@ impl TestBroker {
             ..
         } = self;
         running.stop().await.unwrap();
-        let running = start_with_overrides(&dir, bucket, false, &[], change);
-        let running = running.await.unwrap();
+        let running = start_with_overrides(&dir, bucket, false, &[], change)
+            .await
+            .unwrap();
         TestBroker::connect(running, dir, bucket, temp_dir).await
     }
 
@@ -460,8 +464,8 @@ impl TestBroker {
         let found = response
             .partitions
             .iter()
-            .find(|found| found.partition == partition);
-        let found = found.unwrap();
+            .find(|found| found.partition == partition)
+            .unwrap();
         (found.log_start_offset, found.high_watermark)
     }
 

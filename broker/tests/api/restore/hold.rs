@@ -145,8 +145,10 @@ async fn a_second_generation_restore_holds_every_cluster_whose_objects_it_refere
         .unwrap();
     let hold = |cluster, holder| format!("{cluster}/hold-{holder}");
     let holds = || {
-        let keys = bucket.objects().into_keys();
-        keys.filter(|key| key.contains("/hold-"))
+        bucket
+            .objects()
+            .into_keys()
+            .filter(|key| key.contains("/hold-"))
             .collect::<Vec<_>>()
     };
     let mut expected = vec![

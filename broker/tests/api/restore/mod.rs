@@ -133,8 +133,11 @@ async fn everything_up_to_the_tiers_end_is_restored_and_appends_continue_there()
     let is_new = |key: &&String| key.starts_with(&report.new_cluster_id.to_string());
     let segments = format!("{}/{old_id}/0/0000", report.new_cluster_id);
     assert!(after.keys().any(|key| key.starts_with(&segments)));
-    let others = after.keys().filter(|key| !is_new(key));
-    let others: Vec<&String> = others.filter(|key| !objects.contains_key(*key)).collect();
+    let others: Vec<&String> = after
+        .keys()
+        .filter(|key| !is_new(key))
+        .filter(|key| !objects.contains_key(*key))
+        .collect();
     let hold = format!("{old_cluster}/hold-{}", report.new_cluster_id);
     assert_eq!(others, [&hold], "nothing else is written there");
     new.stop().await;

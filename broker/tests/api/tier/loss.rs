@@ -45,8 +45,11 @@ fn corrupt(log: &Path) {
 
 /// The objects of partition 0.
 fn objects(bucket: &Bucket) -> Vec<String> {
-    let segments = bucket.segments().into_iter();
-    segments.filter(|key| key.contains("/0/")).collect()
+    bucket
+        .segments()
+        .into_iter()
+        .filter(|key| key.contains("/0/"))
+        .collect()
 }
 
 /// Asserts that all of partition 0 except `range` is readable, and that the error names the object
@@ -140,8 +143,8 @@ async fn truncated_file_loses_only_its_tail() {
     harness.fill("t", 1, 0..200).await;
     harness.settle("t").await;
     let mut harness = harness.restart(&FS).await;
-    let files = segment_files(harness.dir.path()).into_iter();
-    let files: Vec<PathBuf> = files
+    let files: Vec<PathBuf> = segment_files(harness.dir.path())
+        .into_iter()
         .filter(|file| file.to_str().unwrap().contains("/0/"))
         .collect();
     let file = std::fs::File::options()

@@ -158,8 +158,9 @@ async fn assert_everything_reads_back(harness: &mut Harness) {
                 assert_eq!(record.key, expected.key);
                 assert_eq!(record.value, expected.value);
                 assert_eq!(record.timestamp_ms, Some(expected.timestamp_ms));
-                let headers = record.headers.into_iter();
-                let headers: Vec<Header> = headers
+                let headers: Vec<Header> = record
+                    .headers
+                    .into_iter()
                     .map(|header| Header {
                         name: header.name,
                         value: header.value,

@@ -54,8 +54,10 @@ pub(super) fn serve(
     }
     let mut child = command.spawn().unwrap();
     let mut lines = BufReader::new(child.stderr.take().unwrap()).lines();
-    let line = lines.find(|line| line.as_ref().unwrap().contains("serving"));
-    let line = line.expect("it serves").unwrap();
+    let line = lines
+        .find(|line| line.as_ref().unwrap().contains("serving"))
+        .expect("it serves")
+        .unwrap();
     // Drain stderr, or the broker would block on a full pipe.
     std::thread::spawn(move || lines.for_each(drop));
     let (_, address) = line.split_once("client=").expect("it says where");
@@ -155,8 +157,11 @@ async fn broker_without_its_tier_reports_it_and_drops_no_more_local_copies() {
     // With the tier configured again, everything is readable and the objects of the deleted topic
     // are removed.
     let remaining = || {
-        let segments = bucket.segments().into_iter();
-        segments.filter(|key| key.contains(&gone.topic_id)).count()
+        bucket
+            .segments()
+            .into_iter()
+            .filter(|key| key.contains(&gone.topic_id))
+            .count()
     };
     assert!(remaining() > 0);
     let mut harness = bucket.restart(harness).await;

@@ -103,9 +103,13 @@ async fn deleted_topic_leaves_no_objects_and_its_marker_is_removed_after_them() 
     harness.topics.delete_topic(request).await.unwrap();
     assert_eq!(harness.broker.image().deleted_topics().count(), 1);
     let deleted_topic_objects = |bucket: &Bucket| {
-        let keys = bucket.server.keys().into_iter();
-        let keys = keys.filter(|key| is_segment(key) || key.contains("/topic-"));
-        keys.filter(|key| !key.contains(&topic.topic_id)).count()
+        bucket
+            .server
+            .keys()
+            .into_iter()
+            .filter(|key| is_segment(key) || key.contains("/topic-"))
+            .filter(|key| !key.contains(&topic.topic_id))
+            .count()
     };
     let deleted = Instant::now();
     WAIT.until("the objects go", async || {

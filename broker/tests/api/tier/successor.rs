@@ -9,8 +9,11 @@ impl Bucket {
     }
 
     fn owners(&self) -> usize {
-        let keys = self.server.keys().into_iter();
-        keys.filter(|key| key.contains("/owner/")).count()
+        self.server
+            .keys()
+            .into_iter()
+            .filter(|key| key.contains("/owner/"))
+            .count()
     }
 
     /// Returns a broker that has become the tier's `number`th owner, and an earlier copy of its

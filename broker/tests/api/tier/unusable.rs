@@ -26,8 +26,10 @@ async fn check_serves_existing_data(fault_kind: FaultKind) {
     let harness = bucket.cold(300).await;
     bucket.server.inject(Fault::every(fault_kind));
     let mut harness = bucket.restart(harness).await;
-    let finding = harness.finding("TIER_UNUSABLE").await;
-    let finding = finding.expect("it is known from the start");
+    let finding = harness
+        .finding("TIER_UNUSABLE")
+        .await
+        .expect("it is known from the start");
     assert_eq!(finding.severity(), v1::Severity::Critical);
     if let FaultKind::ErrorCode(code) = fault_kind {
         assert!(finding.message.contains(code), "{finding:?}");

@@ -203,8 +203,9 @@ impl Store for ObjectStore {
 
     async fn stat(&self, key: &str) -> Result<ObjectMeta, StoreError> {
         key::check("stat", key)?;
-        let found = self.operator.stat(key).await;
-        found
+        self.operator
+            .stat(key)
+            .await
             .map(|metadata| meta(&metadata))
             .map_err(|error| to_store_error("stat", key, &error))
     }
@@ -216,8 +217,10 @@ impl Store for ObjectStore {
         limit: usize,
     ) -> Result<Vec<ListedObject>, StoreError> {
         let list_error = |error: opendal::Error| to_store_error("list", prefix, &error);
-        let lister = self.lister(prefix, after, limit).await;
-        let mut lister = lister.map_err(list_error)?;
+        let mut lister = self
+            .lister(prefix, after, limit)
+            .await
+            .map_err(list_error)?;
         let mut listed = Vec::new();
         while listed.len() < limit
             && let Some(entry) = lister.try_next().await.map_err(list_error)?
@@ -250,8 +253,7 @@ impl Store for ObjectStore {
 
     async fn directories(&self, prefix: &str) -> Result<Vec<String>, StoreError> {
         let list_error = |error: opendal::Error| to_store_error("list", prefix, &error);
-        let lister = self.operator.lister(prefix).await;
-        let mut lister = lister.map_err(list_error)?;
+        let mut lister = self.operator.lister(prefix).await.map_err(list_error)?;
         let mut names = Vec::new();
         while let Some(entry) = lister.try_next().await.map_err(list_error)? {
             let name = entry.path().strip_prefix(prefix);
@@ -282,8 +284,10 @@ struct MultipartWriter {
 #[async_trait]
 impl ObjectWriter for MultipartWriter {
     async fn write(&mut self, bytes: Bytes) -> Result<(), StoreError> {
-        let written = self.writer.write(bytes).await;
-        written.map_err(|error| upload_error("write", &self.key, &error))
+        self.writer
+            .write(bytes)
+            .await
+            .map_err(|error| upload_error("write", &self.key, &error))
     }
 
     async fn close(mut self: Box<Self>) -> Result<(), StoreError> {
@@ -338,8 +342,10 @@ impl ObjectWriter for BufferedWriter {
     }
 
     async fn close(self: Box<Self>) -> Result<(), StoreError> {
-        let put = self.operator.write(&self.key, self.bytes).await;
-        put.map(drop)
+        self.operator
+            .write(&self.key, self.bytes)
+            .await
+            .map(drop)
             .map_err(|error| to_store_error("close", &self.key, &error))
     }
 

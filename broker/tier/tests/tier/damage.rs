@@ -43,8 +43,9 @@ fn check_loss(fixture: &Fixture, object: &str) {
 fn problems(fixture: &Fixture, depth: Depth) -> Vec<(u64, ProblemKind)> {
     let entries = block_on(fixture.tier.entries_to_verify(KEY, fixture.head.unwrap())).unwrap();
     let problem = |entry| block_on(fixture.tier.verify_entry(KEY, &entry, depth));
-    let problems = entries.into_iter().filter_map(problem);
-    problems
+    entries
+        .into_iter()
+        .filter_map(problem)
         .map(|problem| (problem.range.start.get(), problem.kind))
         .collect()
 }

@@ -23,8 +23,10 @@ pub(crate) const EPOCH: LeaderEpoch = LeaderEpoch(4);
 
 /// Runs a future on a runtime without timers or I/O, which these tests do not need.
 pub(crate) fn block_on<T>(future: impl Future<Output = T>) -> T {
-    let runtime = tokio::runtime::Builder::new_current_thread().build();
-    runtime.unwrap().block_on(future)
+    tokio::runtime::Builder::new_current_thread()
+        .build()
+        .unwrap()
+        .block_on(future)
 }
 
 pub(crate) fn at(offset: u64) -> Offset {
@@ -59,8 +61,8 @@ pub(crate) fn batch(base: u64) -> Batch {
 }
 
 pub(crate) fn bytes(from: u64, end: u64) -> Bytes {
-    let batches = (from..end).step_by(BATCH as usize);
-    batches
+    (from..end)
+        .step_by(BATCH as usize)
         .flat_map(|base| batch(base).bytes().to_vec())
         .collect()
 }
@@ -132,8 +134,11 @@ impl Fixture {
     /// Returns all keys except those of owner objects.
     pub(crate) fn keys(&self) -> Vec<String> {
         let owners = keys::owner_prefix(CLUSTER);
-        let keys = self.store.keys().into_iter();
-        keys.filter(|key| !key.starts_with(&owners)).collect()
+        self.store
+            .keys()
+            .into_iter()
+            .filter(|key| !key.starts_with(&owners))
+            .collect()
     }
 
     pub(crate) fn next_id(&mut self) -> Uuid {

@@ -22,8 +22,11 @@ impl Fixture {
 
     fn owners(&self) -> Vec<String> {
         let owners = keys::owner_prefix(CLUSTER);
-        let keys = self.store.keys().into_iter();
-        keys.filter(|key| key.starts_with(&owners)).collect()
+        self.store
+            .keys()
+            .into_iter()
+            .filter(|key| key.starts_with(&owners))
+            .collect()
     }
 }
 

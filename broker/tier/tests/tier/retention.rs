@@ -47,8 +47,11 @@ impl Fixture {
 
     fn bytes_from(&self, offset: u64) -> u64 {
         let entries = self.entries();
-        let remaining = entries.iter().filter(|entry| entry.end > at(offset));
-        remaining.map(|entry| entry.segment_bytes).sum()
+        entries
+            .iter()
+            .filter(|entry| entry.end > at(offset))
+            .map(|entry| entry.segment_bytes)
+            .sum()
     }
 }
 

@@ -114,8 +114,11 @@ fn latest_snapshot_is_kept_even_if_others_have_higher_revisions() {
     // owner again.
     (101..120).for_each(put);
     put(5);
-    let snapshots = fixture.keys().into_iter();
-    let snapshots: Vec<String> = snapshots.filter(|key| key.contains("/metadata/")).collect();
+    let snapshots: Vec<String> = fixture
+        .keys()
+        .into_iter()
+        .filter(|key| key.contains("/metadata/"))
+        .collect();
     assert_eq!(snapshots.len(), 8, "{snapshots:?}");
     assert!(snapshots[0].ends_with("00005"), "{snapshots:?}");
 }

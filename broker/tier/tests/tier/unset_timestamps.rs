@@ -82,8 +82,9 @@ impl LegacyUploader {
             let mut uploaded = block_on(fixture.tier.upload(&job, source)).unwrap();
             let entry = &mut uploaded.entry;
             let max_before = |end| {
-                let last_set = (base..end).rfind(|offset| !(self.is_unset)(*offset));
-                last_set.map_or(-1, time_ms)
+                (base..end)
+                    .rfind(|offset| !(self.is_unset)(*offset))
+                    .map_or(-1, time_ms)
             };
             let object = fixture.store.get(&entry.object_key(KEY)).unwrap();
             let (batches, rest) = object.split_at(entry.segment_bytes as usize);

@@ -92,10 +92,7 @@ async fn replace(args: ReplaceArgs, (session, admin): (&Session, &Admin)) -> Out
     } = args;
     let action = format!("replace broker {broker}");
     let failed = |error: Error| Failure::from_client(&action, &error);
-    let replace = async |dry_run| {
-        let replaced = admin.replace_broker(broker, by, accept_loss, dry_run);
-        replaced.await
-    };
+    let replace = async |dry_run| admin.replace_broker(broker, by, accept_loss, dry_run).await;
     let successor = replace(true).await.map_err(failed)?.replacement_id;
     if successor == 0 {
         let next = "start a broker with an empty data directory, under the old one's name or another; then run this again";

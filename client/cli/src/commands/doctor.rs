@@ -153,8 +153,9 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
         .admin()
         .create_topic(&name, 1, TopicConfig::default(), false)
         .await;
-    let created = created.map(|topic| (topic.topic_id, format!("topic {} created", topic.name)));
-    let created = created.map_err(|error| Failure::from_client("create a topic", &error));
+    let created = created
+        .map(|topic| (topic.topic_id, format!("topic {} created", topic.name)))
+        .map_err(|error| Failure::from_client("create a topic", &error));
     let topic_id = report.step("create", started, created)?;
 
     let started = Instant::now();
@@ -169,14 +170,17 @@ async fn run_checks(args: &Args, session: &Session, report: &mut Report) -> Opti
     }
     let started = Instant::now();
     let deleted = client.admin().delete_topic(&name, Some(&topic_id)).await;
-    let deleted = deleted.map(|()| ((), "topic deleted".to_owned()));
-    let deleted = deleted.map_err(|error| Failure::from_client("delete the topic", &error));
+    let deleted = deleted
+        .map(|()| ((), "topic deleted".to_owned()))
+        .map_err(|error| Failure::from_client("delete the topic", &error));
     report.step("clean up", started, deleted)
 }
 
 async fn resolve(session: &Session, endpoint: &str) -> Outcome<(Vec<SocketAddr>, String)> {
-    let host = session.client_config(endpoint).address();
-    let host = host.map_err(|error| Failure::from_client("find the broker", &error))?;
+    let host = session
+        .client_config(endpoint)
+        .address()
+        .map_err(|error| Failure::from_client("find the broker", &error))?;
     let fix = if host.contains(".svc") {
         "is there a Cluster of that name? kubectl get clusters.headwater.dev -A"
     } else {
@@ -257,10 +261,11 @@ async fn health(client: &Client) -> Outcome<((), String)> {
         None if health.findings.is_empty() => Ok(((), "no findings".to_owned())),
         None => {
             let count = health.findings.len();
-            let unresponsive = health.unanswered.iter();
-            let unresponsive =
-                unresponsive.map(|it| format!("; broker {} did not answer", it.broker_id));
-            let unresponsive: String = unresponsive.collect();
+            let unresponsive: String = health
+                .unanswered
+                .iter()
+                .map(|it| format!("; broker {} did not answer", it.broker_id))
+                .collect();
             Ok((
                 (),
                 format!(

@@ -87,8 +87,10 @@ impl LocalArgs {
 
 fn parse_address(text: &str) -> Result<SocketAddr, String> {
     let port = text.strip_prefix("localhost:").unwrap_or(text);
-    let address = port.parse().map(loopback).or_else(|_| text.parse());
-    address.map_err(|_| "write a port up to 65535, or IP:PORT such as 127.0.0.1:7650".to_owned())
+    port.parse()
+        .map(loopback)
+        .or_else(|_| text.parse())
+        .map_err(|_| "write a port up to 65535, or IP:PORT such as 127.0.0.1:7650".to_owned())
 }
 
 /// Returns the name this program was invoked by, so that printed commands can be pasted.

@@ -23,10 +23,10 @@ pub(crate) fn run(args: &Args, program: clap::Command) -> Outcome {
 }
 
 fn write(command: clap::Command, dir: &Path) -> Outcome {
-    let written = std::fs::create_dir_all(dir)
-        .and_then(|()| clap_mangen::generate_to(command.disable_help_subcommand(true), dir));
-    written.map_err(|error| {
-        Failure::new(format!("cannot write manual pages to {}", dir.display()))
-            .why(error.to_string())
-    })
+    std::fs::create_dir_all(dir)
+        .and_then(|()| clap_mangen::generate_to(command.disable_help_subcommand(true), dir))
+        .map_err(|error| {
+            Failure::new(format!("cannot write manual pages to {}", dir.display()))
+                .why(error.to_string())
+        })
 }

@@ -119,8 +119,10 @@ async fn count_led_partitions(admin: &Admin, id: i32) -> Result<(usize, usize), 
     let partitions = metadata.topics.iter().flat_map(|topic| &topic.partitions);
     let led = partitions.filter(|partition| partition.leader == id);
     let is_movable = |partition: &&PartitionMetadata| {
-        let mut in_sync = partition.in_sync_replicas.iter();
-        in_sync.any(|replica| eligible.contains(replica))
+        partition
+            .in_sync_replicas
+            .iter()
+            .any(|replica| eligible.contains(replica))
     };
     let (movable, stuck): (Vec<_>, Vec<_>) = led.partition(is_movable);
     Ok((movable.len(), stuck.len()))

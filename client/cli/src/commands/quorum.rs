@@ -34,8 +34,10 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
 async fn status(args: OutputArgs, session: &Session) -> Outcome {
     let action = "ask the quorum";
     let (admin, _, mut coverage) = session.reporter(action).await?;
-    let quorum = admin.quorum().await;
-    let quorum = quorum.map_err(|error| Failure::from_client(action, &error))?;
+    let quorum = admin
+        .quorum()
+        .await
+        .map_err(|error| Failure::from_client(action, &error))?;
     // A broker that cannot reach the leader may still get a current view from a peer.
     if let Some(in_quorum) = quorum.in_quorum {
         coverage.stale = !in_quorum;

@@ -34,8 +34,10 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
     let failed = |error| Failure::new("cannot recover the quorum").why(format!("{error:#}"));
     let mut recovery = Recovery::open(&args.data_dir).map_err(failed)?;
     if let Some(url) = &args.tier {
-        let read = recovery.read_tier(url, args.credentials_dir.as_deref());
-        read.await.map_err(failed)?;
+        recovery
+            .read_tier(url, args.credentials_dir.as_deref())
+            .await
+            .map_err(failed)?;
     } else if recovery.has_tier() && !args.ignore_tier {
         return Err(Failure::usage("this cluster has a tier")
             .why("it may hold records that this broker's metadata does not know")

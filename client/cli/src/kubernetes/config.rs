@@ -32,8 +32,7 @@ pub(super) async fn read(args: &KubeArgs) -> Outcome<(Config, Option<String>)> {
         ..KubeConfigOptions::default()
     };
     let named = named_proxy(&kubeconfig, &context);
-    let config = Config::from_custom_kubeconfig(kubeconfig, &options).await;
-    let mut config = config.map_err(|error| {
+    let mut config = Config::from_custom_kubeconfig(kubeconfig, &options).await.map_err(|error| {
         let fix = match error {
             KubeconfigError::ParseNoProxy(_) => {
                 "correct NO_PROXY: names, addresses and networks with a comma between two of them"
@@ -115,8 +114,11 @@ fn yaml_artifact(file: &Path) -> Option<String> {
 
 /// Returns the requested context, or else the current one.
 fn select_context(kubeconfig: &Kubeconfig, requested: Option<&str>) -> Outcome<String> {
-    let names = kubeconfig.contexts.iter().map(|known| known.name.as_str());
-    let names: Vec<_> = names.collect();
+    let names: Vec<_> = kubeconfig
+        .contexts
+        .iter()
+        .map(|known| known.name.as_str())
+        .collect();
     let known = if names.is_empty() {
         "the kubeconfig has no contexts".to_owned()
     } else {

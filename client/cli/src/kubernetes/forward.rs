@@ -107,8 +107,9 @@ impl ForwardEvent {
 
 /// Listens on a free loopback port.
 pub(super) async fn free_port() -> Outcome<TcpListener> {
-    let listener = TcpListener::bind(("127.0.0.1", 0)).await;
-    listener.map_err(|error| Failure::new("cannot listen on a local port").why(error.to_string()))
+    TcpListener::bind(("127.0.0.1", 0))
+        .await
+        .map_err(|error| Failure::new("cannot listen on a local port").why(error.to_string()))
 }
 
 /// Accepts connections until dropped. Dropping also closes the connections.

@@ -158,20 +158,21 @@ impl Kubernetes {
     /// Also fails if the CRD is not installed.
     pub(crate) async fn clusters(&self, namespace: Option<&str>) -> Outcome<Vec<Cluster>> {
         let params = ListParams::default();
-        let listed = self.list("Clusters", namespace, &params).await;
-        listed.map_err(|api_error| {
-            if api_error.missing {
-                Failure::new("Headwater is not installed in this Kubernetes cluster")
+        self.list("Clusters", namespace, &params)
+            .await
+            .map_err(|api_error| {
+                if api_error.missing {
+                    Failure::new("Headwater is not installed in this Kubernetes cluster")
                     .exit(Exit::NotFound)
                     .why(format!("{} has no CRD clusters.headwater.dev", self.server))
                     .fix(
                         "install the chart: helm install headwater charts/headwater -n headwater \
                      --create-namespace\nor choose another context with --kube-context NAME",
                     )
-            } else {
-                api_error.failure
-            }
-        })
+                } else {
+                    api_error.failure
+                }
+            })
     }
 
     /// Returns the named Cluster, or the only one in the namespace.
@@ -238,8 +239,8 @@ mod tests {
     #[test]
     fn only_cluster_needs_no_name() {
         let check = |names: &[&str], name: Option<&str>, chosen: Result<&str, Exit>| {
-            let got = select_cluster(clusters(names), "shop", name);
-            let got = got.map(|cluster| cluster.name_any());
+            let got =
+                select_cluster(clusters(names), "shop", name).map(|cluster| cluster.name_any());
             assert_eq!(got.as_deref().map_err(|failure| failure.exit), chosen);
         };
         check(&["a"], None, Ok("a"));

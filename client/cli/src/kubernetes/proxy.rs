@@ -16,8 +16,11 @@ pub(super) fn configure(
     variable: impl Fn(&str) -> Option<String>,
 ) -> Outcome {
     let variable = |name: &str| {
-        let values = [name.to_owned(), name.to_lowercase()].map(|name| variable(&name));
-        values.into_iter().flatten().find(|value| !value.is_empty())
+        [name.to_owned(), name.to_lowercase()]
+            .map(|name| variable(&name))
+            .into_iter()
+            .flatten()
+            .find(|value| !value.is_empty())
     };
     let server = &config.cluster_url;
     let name = match server.scheme_str() {
@@ -68,8 +71,10 @@ mod tests {
     fn proxy(server: &str, named: Option<&str>, variables: &[(&str, &str)]) -> Option<String> {
         let mut config = Config::new(server.parse().unwrap());
         let variable = |name: &str| {
-            let known = variables.iter().find(|(known, _)| *known == name);
-            known.map(|(_, value)| (*value).to_owned())
+            variables
+                .iter()
+                .find(|(known, _)| *known == name)
+                .map(|(_, value)| (*value).to_owned())
         };
         configure(&mut config, named.map(str::to_owned), variable).unwrap();
         config.proxy_url.map(|proxy| proxy.to_string())

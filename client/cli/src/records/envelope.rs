@@ -240,15 +240,17 @@ mod tests {
     use super::*;
 
     fn read(json: &str) -> Result<ParsedRecord, String> {
-        let read = serde_json::from_str(json).map(|Envelope(record)| record);
-        read.map_err(|error| error.to_string())
+        serde_json::from_str(json)
+            .map(|Envelope(record)| record)
+            .map_err(|error| error.to_string())
     }
 
     fn headers(json: &str) -> Vec<(String, Option<String>)> {
         let record = read(&format!("{{\"value\":1,\"headers\":{json}}}")).expect(json);
         let text = |bytes: Bytes| String::from_utf8(bytes.to_vec()).expect("it is text");
-        let headers = record.headers.into_iter();
-        headers
+        record
+            .headers
+            .into_iter()
             .map(|header| (header.name, header.value.map(text)))
             .collect()
     }

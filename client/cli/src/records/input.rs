@@ -234,8 +234,9 @@ impl<'a> Input<'a> {
     pub(super) fn next_line(&mut self, line_bytes: &mut Vec<u8>) -> Result<bool, InputError> {
         line_bytes.clear();
         let mut limited = self.by_ref().take(ITEM_BYTES_MAX);
-        let read = limited.read_until(b'\n', line_bytes);
-        let read = read.map_err(|error| InputError::io(self.position.line, &error))? as u64;
+        let read = limited
+            .read_until(b'\n', line_bytes)
+            .map_err(|error| InputError::io(self.position.line, &error))? as u64;
         if line_bytes.pop_if(|last| *last == b'\n').is_some() {
             line_bytes.pop_if(|last| *last == b'\r');
         } else if read == ITEM_BYTES_MAX {

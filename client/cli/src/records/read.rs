@@ -61,8 +61,11 @@ struct Range {
 pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink) -> Outcome {
     let (mut ranges, mut topics) = (Vec::new(), Vec::new());
     for name in &plan.topics {
-        let topic = client.admin().get_topic(name).await;
-        let topic = topic.map_err(|error| Failure::from_client(&format!("read {name}"), &error))?;
+        let topic = client
+            .admin()
+            .get_topic(name)
+            .await
+            .map_err(|error| Failure::from_client(&format!("read {name}"), &error))?;
         // A topic may be listed under two names, and a partition twice.
         if topics.contains(&topic.name) {
             continue;
@@ -371,8 +374,12 @@ impl OffsetResolver<'_> {
 
     async fn offsets(&self, position: Position) -> Outcome<Vec<u64>> {
         let queries: Vec<_> = self.partitions.iter().map(|p| (*p, position)).collect();
-        let responses = self.client.admin().list_offsets(self.topic, &queries).await;
-        let responses = responses.map_err(|error| self.failed(&error))?;
+        let responses = self
+            .client
+            .admin()
+            .list_offsets(self.topic, &queries)
+            .await
+            .map_err(|error| self.failed(&error))?;
         let offset = |response: PartitionOffset| match response.error {
             Some(error) => Err(self.failed(&Error::from(error))),
             None => Ok(u64::try_from(response.offset).unwrap_or(0)),

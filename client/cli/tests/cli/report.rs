@@ -118,8 +118,11 @@ fn assert_contains(files: &BTreeMap<String, String>, parts: &[(&str, &str)]) {
 fn bundle_has_diagnostics_and_no_credentials() {
     let api = MockApiServer::start(leaky_objects);
     let metrics = server(|mut stream| {
-        let request = BufReader::new(&stream).lines().map_while(Result::ok);
-        request.take_while(|line| !line.is_empty()).for_each(drop);
+        BufReader::new(&stream)
+            .lines()
+            .map_while(Result::ok)
+            .take_while(|line| !line.is_empty())
+            .for_each(drop);
         stream
             .write_all(b"HTTP/1.0 200 OK\r\n\r\nheadwater_brokers 2\n")
             .unwrap();

@@ -33,8 +33,9 @@ struct Shared {
 impl FakeBroker {
     fn start(has_tier: bool, events: Vec<Event>) -> FakeBroker {
         let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-        let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0"));
-        let listener = listener.expect("a free port");
+        let listener = runtime
+            .block_on(TcpListener::bind("127.0.0.1:0"))
+            .expect("a free port");
         let endpoint = listener.local_addr().expect("it is bound").to_string();
         let shared = Arc::new(Shared {
             has_tier,

@@ -94,8 +94,10 @@ pub(crate) struct Shared {
 
 /// Returns the broker's id if the request disables forwarding.
 pub(crate) fn direct_broker<T>(request: &tonic::Request<T>, id: i32) -> Option<i32> {
-    let is_direct = request.metadata().contains_key("headwater-direct");
-    is_direct.then_some(id)
+    request
+        .metadata()
+        .contains_key("headwater-direct")
+        .then_some(id)
 }
 
 impl State {

@@ -275,8 +275,8 @@ fn wait_until_tiered(headwater: &Headwater) -> Result<u64> {
             |name: &str| -> u64 { partitions.iter().filter_map(|one| one[name].as_u64()).sum() };
         // A partition that has not filled a segment has nothing in the tier.
         let local_copies_deleted = partitions.iter().all(|one| {
-            let tier_end = one.get("tier_end_offset");
-            tier_end.is_none_or(|end| *end == one["local_start_offset"])
+            one.get("tier_end_offset")
+                .is_none_or(|end| *end == one["local_start_offset"])
         });
         if sum("backlog_segments") == 0 && sum("tiered_bytes") > 0 && local_copies_deleted {
             return Ok(sum("tiered_bytes"));
@@ -328,8 +328,9 @@ fn writes(headwater: &Headwater) -> f64 {
     let page = headwater.broker.http_get("/metrics").unwrap_or_default();
     let requests = |operation: &str| -> f64 {
         let name = format!("headwater_tier_requests_total{{operation=\"{operation}\"}}");
-        let line = page.lines().find_map(|line| line.strip_prefix(&name));
-        line.and_then(|rest| rest.trim().parse().ok())
+        page.lines()
+            .find_map(|line| line.strip_prefix(&name))
+            .and_then(|rest| rest.trim().parse().ok())
             .unwrap_or_default()
     };
     requests("create") + requests("put")

@@ -182,8 +182,9 @@ impl System for Headwater {
 fn block_on_with_timeout(work: impl Future<Output = Result<()>>) -> Result<()> {
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     runtime.enable_all().build()?.block_on(async {
-        let work = tokio::time::timeout(LOAD_TIMEOUT, work).await;
-        work.context("the broker did not respond in time")?
+        tokio::time::timeout(LOAD_TIMEOUT, work)
+            .await
+            .context("the broker did not respond in time")?
     })
 }
 

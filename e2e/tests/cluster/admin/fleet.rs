@@ -150,6 +150,9 @@ impl Fleet {
 }
 
 pub(crate) fn topic<'a>(metadata: &'a Metadata, name: &str) -> &'a TopicMetadata {
-    let mut topics = metadata.topics.iter();
-    topics.find(|topic| topic.name == name).expect(name)
+    metadata
+        .topics
+        .iter()
+        .find(|topic| topic.name == name)
+        .expect(name)
 }

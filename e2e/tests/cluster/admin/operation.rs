@@ -110,8 +110,10 @@ impl Operation {
 
     fn is_done(&self, metadata: &Metadata) -> bool {
         let has_admin_state = |id: i32, admin_state| {
-            let mut brokers = metadata.brokers.iter();
-            brokers.any(|broker| broker.broker_id == id && broker.duty() == admin_state)
+            metadata
+                .brokers
+                .iter()
+                .any(|broker| broker.broker_id == id && broker.duty() == admin_state)
         };
         match *self {
             Operation::Move {
@@ -120,10 +122,10 @@ impl Operation {
                 ref to,
                 ..
             } => topic(metadata, name).partitions[partition].replicas == *to,
-            Operation::SetReplicationFactor(name, factor) => {
-                let mut partitions = topic(metadata, name).partitions.iter();
-                partitions.all(|partition| partition.replicas.len() == factor)
-            }
+            Operation::SetReplicationFactor(name, factor) => topic(metadata, name)
+                .partitions
+                .iter()
+                .all(|partition| partition.replicas.len() == factor),
             Operation::Drain(id) => has_admin_state(id, BrokerDuty::Drained),
             Operation::Undrain(id) => has_admin_state(id, BrokerDuty::Full),
             _ => true,

@@ -78,11 +78,12 @@ impl Planner {
     pub(super) fn next(&mut self, metadata: &Metadata) -> Option<Operation> {
         let goal = self.goal.take()?;
         let with_admin_state = |admin_state| -> Vec<i32> {
-            let brokers = metadata
+            metadata
                 .brokers
                 .iter()
-                .filter(|broker| broker.duty() == admin_state);
-            brokers.map(|broker| broker.broker_id).collect()
+                .filter(|broker| broker.duty() == admin_state)
+                .map(|broker| broker.broker_id)
+                .collect()
         };
         let (mut eligible, drained) = (
             with_admin_state(BrokerDuty::Full),

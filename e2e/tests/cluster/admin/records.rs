@@ -138,8 +138,9 @@ async fn produce(
     }
     let mut history = History::default();
     for (value, delivery) in deliveries {
-        let stored = delivery.await;
-        let stored = stored.unwrap_or_else(|error| panic!("{value:?} for {topic} failed: {error}"));
+        let stored = delivery
+            .await
+            .unwrap_or_else(|error| panic!("{value:?} for {topic} failed: {error}"));
         history.acked(stored.partition, stored.offset.unwrap(), value);
     }
     history

@@ -43,8 +43,10 @@ pub(super) async fn upgrade(released: PathBuf) {
     });
     let mut fleet = Fleet::start_with(options.into(), None).await;
     let admin = fleet.broker(1).client().await.admin();
-    let created = admin.create_topic(TOPIC, BROKERS as _, TopicConfig::default(), false);
-    created.await.unwrap();
+    admin
+        .create_topic(TOPIC, BROKERS as _, TopicConfig::default(), false)
+        .await
+        .unwrap();
     fleet.settled(|metadata| !metadata.topics.is_empty()).await;
 
     let mut clients = Clients::default();

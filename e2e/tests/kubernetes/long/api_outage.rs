@@ -77,20 +77,22 @@ async fn produce_for(client: &Client, topic: &str, time: Duration) -> (History, 
 
 /// The process of a pod's broker. Without the API server, only a signal can kill it.
 fn process_of(pod: &str) -> Pid {
-    let mut processes = std::fs::read_dir("/proc").unwrap().flatten();
-    let broker = processes.find_map(|process| {
-        let path = process.path();
-        let is_broker = std::fs::read_link(path.join("exe"))
-            .ok()?
-            .ends_with("headwater-broker");
-        let is_pods_broker = is_broker
-            && std::fs::read_to_string(path.join("root/etc/hostname"))
+    std::fs::read_dir("/proc")
+        .unwrap()
+        .flatten()
+        .find_map(|process| {
+            let path = process.path();
+            let is_broker = std::fs::read_link(path.join("exe"))
                 .ok()?
-                .trim()
-                == pod;
-        Pid::from_raw(process.file_name().to_str()?.parse().ok()?).filter(|_| is_pods_broker)
-    });
-    broker.expect("the pod runs on this machine")
+                .ends_with("headwater-broker");
+            let is_pods_broker = is_broker
+                && std::fs::read_to_string(path.join("root/etc/hostname"))
+                    .ok()?
+                    .trim()
+                    == pod;
+            Pid::from_raw(process.file_name().to_str()?.parse().ok()?).filter(|_| is_pods_broker)
+        })
+        .expect("the pod runs on this machine")
 }
 
 /// DNS and the nodes' proxies back off while the API server is down, and may learn of a new Service

@@ -42,8 +42,11 @@ async fn a_volume_in_a_zone_without_nodes_is_kept() {
     assert_eq!(event, "Warning VolumeKept");
     // Any reconciliation after the broker is fenced would have abandoned the volume.
     let is_fenced = |cluster: &Cluster| {
-        let mut findings = cluster.status.iter().flat_map(|status| &status.findings);
-        findings.any(|finding| finding.reason == "BROKER_FENCED")
+        cluster
+            .status
+            .iter()
+            .flat_map(|status| &status.findings)
+            .any(|finding| finding.reason == "BROKER_FENCED")
     };
     kube.await_condition(NAMESPACE, "zonal", "has a fenced broker", is_fenced)
         .await;

@@ -111,8 +111,9 @@ pub(super) fn policy(cluster: &Cluster, valid: &ValidCluster) -> NetworkPolicy {
         ..NetworkPolicyPeer::default()
     };
     let service = cluster.spec.service.as_ref();
-    let clients = service.map(|service| service.clients_from.clone());
-    let mut clients = clients.unwrap_or_default();
+    let mut clients = service
+        .map(|service| service.clients_from.clone())
+        .unwrap_or_default();
     if !clients.is_empty() {
         // The operator queries the tier status on the client port.
         clients.push(operator.clone());

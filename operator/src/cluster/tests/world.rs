@@ -147,10 +147,12 @@ impl World {
 
     /// Formats each member as `pod=id@rack`.
     pub(super) fn members(&self) -> String {
-        let members = self.quorum.members.iter();
-        let members = members
-            .map(|member| format!("{}={}@{}", member.node_name, member.broker_id, member.rack));
-        members.collect::<Vec<_>>().join(" ")
+        self.quorum
+            .members
+            .iter()
+            .map(|member| format!("{}={}@{}", member.node_name, member.broker_id, member.rack))
+            .collect::<Vec<_>>()
+            .join(" ")
     }
 
     /// Returns whether the disruption budget allows evicting a broker.

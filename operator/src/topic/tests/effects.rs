@@ -154,8 +154,9 @@ async fn events_before_update(spec: &str, has_tier: bool) -> Vec<[String; 2]> {
     valid.has_tier = has_tier;
     converge(&context, &topic(spec), &valid).await.unwrap();
     let events = brokers.events_at_update.lock().unwrap().take();
-    let events = events.expect("the update is requested").into_iter();
     events
+        .expect("the update is requested")
+        .into_iter()
         .map(|[type_, reason, note]| {
             assert_eq!(reason, "RetentionChanges");
             [type_, note]

@@ -9,8 +9,9 @@ use super::oracle::generate_request;
 use crate::{ApiKey, Request, RequestError};
 
 fn every_version() -> impl Iterator<Item = (ApiKey, i16)> {
-    let apis = ApiKey::ALL.into_iter();
-    apis.flat_map(|api| api.versions().map(move |version| (api, version)))
+    ApiKey::ALL
+        .into_iter()
+        .flat_map(|api| api.versions().map(move |version| (api, version)))
 }
 
 #[test]

@@ -35,8 +35,11 @@ pub(in crate::cluster) struct Committed {
 impl Committed {
     /// Returns the last batch, unless a loss may have removed it and no leader has started since.
     pub(in crate::cluster) fn last(&self, loss_epoch: LeaderEpoch) -> Option<Batch> {
-        let last = self.batches.values().next_back();
-        last.filter(|_| loss_epoch <= self.led).cloned()
+        self.batches
+            .values()
+            .next_back()
+            .filter(|_| loss_epoch <= self.led)
+            .cloned()
     }
 
     /// Checks the records that a replica has committed since the last check.
@@ -149,8 +152,11 @@ impl Committed {
             return;
         }
         let before = self.heard.range((produce.producer, 0)..name).next_back();
-        let behind = self.heard.range(name..).next();
-        let behind = behind.filter(|((producer, _), _)| *producer == produce.producer);
+        let behind = self
+            .heard
+            .range(name..)
+            .next()
+            .filter(|((producer, _), _)| *producer == produce.producer);
         let is_ordered = before.is_none_or(|(_, before)| *before < offset)
             && behind.is_none_or(|(_, behind)| offset <= *behind);
         assert!(

@@ -74,8 +74,10 @@ impl Counts {
 
     /// Returns the faults that were never injected.
     pub(in crate::cluster) fn missing_faults(&self) -> Vec<Fault> {
-        let all = Fault::value_variants().iter().copied();
-        all.filter(|fault| !self.faults.contains_key(fault))
+        Fault::value_variants()
+            .iter()
+            .copied()
+            .filter(|fault| !self.faults.contains_key(fault))
             .collect()
     }
 

@@ -104,9 +104,10 @@ impl Simulation {
     pub(super) fn hang_up(&mut self, place: usize) {
         let member = &self.classic.members[place];
         let open = self.classic.open.iter();
-        let gone =
-            open.filter(|(_, open)| open.place == place && open.connection < member.connection);
-        let gone: Vec<_> = gone.map(|(ticket, _)| Ticket(*ticket)).collect();
+        let gone: Vec<_> = open
+            .filter(|(_, open)| open.place == place && open.connection < member.connection)
+            .map(|(ticket, _)| Ticket(*ticket))
+            .collect();
         for ticket in gone {
             self.tell(Input::Cancelled(ticket));
         }
@@ -125,8 +126,11 @@ impl Simulation {
         ticket: Ticket,
         result: Result<Response, Rejection>,
     ) {
-        let open = self.classic.open.remove(&ticket.0);
-        let open = open.expect("each question is answered once");
+        let open = self
+            .classic
+            .open
+            .remove(&ticket.0)
+            .expect("each question is answered once");
         let wrong = match &result {
             Ok(response) => self.check_answer(&open, response),
             Err(Rejection::IllegalGeneration {

@@ -78,9 +78,12 @@ impl Simulation {
         for number in 0..self.classic.groups.len() {
             let key = self.classic.groups[number].key.clone();
             let summary = self.describe(key);
-            let alive = self.classic.members.iter();
-            let alive = alive.filter(|member| member.alive && member.group == number);
-            let alive: Vec<_> = alive.collect();
+            let alive: Vec<_> = self
+                .classic
+                .members
+                .iter()
+                .filter(|member| member.alive && member.group == number)
+                .collect();
             let is_settled = summary.as_ref().is_some_and(|summary| {
                 summary.state == GroupState::Stable
                     && summary.kind == GroupKind::Classic
@@ -94,11 +97,13 @@ impl Simulation {
                 return self.check.fail(text);
             }
             for partition in self.topics.partitions(&self.classic.groups[number].topics) {
-                let readers = alive.iter().filter_map(|member| {
-                    let next = member.reading.get(&partition)?;
-                    Some((member.id.clone()?, *next))
-                });
-                let readers: Vec<_> = readers.collect();
+                let readers: Vec<_> = alive
+                    .iter()
+                    .filter_map(|member| {
+                        let next = member.reading.get(&partition)?;
+                        Some((member.id.clone()?, *next))
+                    })
+                    .collect();
                 let share = (FIRST_NUMBER + number, partition);
                 self.check.ends(share, self.topics.end(partition), &readers);
             }

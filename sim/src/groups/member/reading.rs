@@ -23,11 +23,13 @@ impl Simulation {
 
     /// Commits the member's positions in `partitions`.
     pub(super) fn commit(&mut self, place: usize, partitions: &[PartitionKey], why: Why) {
-        let places = partitions.iter().filter_map(|partition| {
-            let next = self.members[place].reading.get(partition)?;
-            Some((*partition, *next))
-        });
-        let places: Vec<_> = places.collect();
+        let places: Vec<_> = partitions
+            .iter()
+            .filter_map(|partition| {
+                let next = self.members[place].reading.get(partition)?;
+                Some((*partition, *next))
+            })
+            .collect();
         self.commit_at(place, places, why);
     }
 
@@ -105,11 +107,12 @@ impl Simulation {
             self.check
                 .reads((group, *partition), &session, member.epoch, member.turn);
         }
-        let new = member
+        let new: Vec<_> = member
             .assigned
             .iter()
-            .filter(|partition| !member.reading.contains_key(partition));
-        let new: Vec<_> = new.copied().collect();
+            .filter(|partition| !member.reading.contains_key(partition))
+            .copied()
+            .collect();
         if !new.is_empty() && !member.asking {
             let (epoch, partitions) = (member.epoch, Some(new));
             self.members[place].asking = true;

@@ -113,8 +113,9 @@ impl AssignmentBuilder<'_> {
             .take_while(|(load, _)| least + 1 < *load);
         let mut moves = candidates.flat_map(|&(load, from)| {
             let member_state = self.members.get(&from).into_iter();
-            let topics = member_state.flat_map(|member_state| member_state.partitions.keys());
-            topics.map(move |&topic| (load, from, topic))
+            member_state
+                .flat_map(|member_state| member_state.partitions.keys())
+                .map(move |&topic| (load, from, topic))
         });
         let best_move = moves.find(|&(load, _, topic)| self.least_loaded(topic).0 + 1 < load);
         let Some((_, from, topic)) = best_move else {

@@ -27,21 +27,23 @@ impl ClassicGroup {
     }
 
     pub(in crate::group) fn describe(&self) -> Vec<MemberDescription> {
-        let members = self.members.iter().map(|(id, member)| MemberDescription {
-            id: id.clone(),
-            instance: member.profile.instance.clone(),
-            client: member.profile.client.clone(),
-            subscription: member.profile.subscription.clone(),
-            session_timeout_ms: member.profile.session_timeout_ms,
-            rebalance_timeout_ms: member.profile.rebalance_timeout_ms,
-            epoch: self.epoch,
-            assigned: member.assigned.partitions.clone(),
-            revoking: Vec::new(),
-            classic: Some(ClassicPayloads {
-                metadata: member.metadata(&self.protocol),
-                assignment: member.assigned.bytes.clone(),
-            }),
-        });
-        members.collect()
+        self.members
+            .iter()
+            .map(|(id, member)| MemberDescription {
+                id: id.clone(),
+                instance: member.profile.instance.clone(),
+                client: member.profile.client.clone(),
+                subscription: member.profile.subscription.clone(),
+                session_timeout_ms: member.profile.session_timeout_ms,
+                rebalance_timeout_ms: member.profile.rebalance_timeout_ms,
+                epoch: self.epoch,
+                assigned: member.assigned.partitions.clone(),
+                revoking: Vec::new(),
+                classic: Some(ClassicPayloads {
+                    metadata: member.metadata(&self.protocol),
+                    assignment: member.assigned.bytes.clone(),
+                }),
+            })
+            .collect()
     }
 }

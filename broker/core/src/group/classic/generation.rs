@@ -45,8 +45,7 @@ const MEMBER_BYTES: usize = 512;
 impl Generation {
     /// Approximate memory use. The encoded form is smaller.
     pub(in crate::group) fn bytes(&self) -> usize {
-        let members = self.members.values();
-        let members = members.map(|member_state| {
+        let members = self.members.values().map(|member_state| {
             member_state.profile.bytes()
                 + member_state.metadata.len()
                 + member_state.assigned.size()

@@ -123,8 +123,10 @@ impl Member {
 
     /// Approximate memory use.
     pub(super) fn bytes(&self) -> usize {
-        let protocols = self.protocols.iter();
-        let protocols = protocols.map(|protocol| protocol.name.len() + protocol.metadata.len());
+        let protocols = self
+            .protocols
+            .iter()
+            .map(|protocol| protocol.name.len() + protocol.metadata.len());
         self.profile.bytes() + protocols.sum::<usize>() + self.assigned.size()
     }
 }
@@ -217,8 +219,8 @@ impl ClassicGroup {
     /// Returns the static member with this instance id.
     pub(super) fn instance(&self, instance: &InstanceId) -> Option<&MemberId> {
         let has_instance = |member: &Member| member.profile.instance.as_ref() == Some(instance);
-        let mut members = self.members.iter();
-        members
+        self.members
+            .iter()
             .find(|(_, member)| has_instance(member))
             .map(|(id, _)| id)
     }
@@ -230,8 +232,7 @@ impl ClassicGroup {
         except: Option<&MemberId>,
     ) -> bool {
         let others = self.members.iter().filter(|(id, _)| Some(*id) != except);
-        let mut protocols = protocols.iter();
-        protocols.any(|protocol| {
+        protocols.iter().any(|protocol| {
             others
                 .clone()
                 .all(|(_, member)| member.supports(&protocol.name))
@@ -245,8 +246,9 @@ impl ClassicGroup {
             return String::new();
         };
         let names = first.protocols.iter().map(|protocol| &protocol.name);
-        let common = names.filter(|name| self.members.values().all(|member| member.supports(name)));
-        let common: BTreeSet<_> = common.collect();
+        let common: BTreeSet<_> = names
+            .filter(|name| self.members.values().all(|member| member.supports(name)))
+            .collect();
         let mut votes: BTreeMap<&String, usize> = BTreeMap::new();
         for member in self.members.values() {
             let mut names = member.protocols.iter().map(|protocol| &protocol.name);
@@ -272,9 +274,9 @@ impl ClassicGroup {
 
     /// Returns the largest rebalance timeout of any member, subject to a lower bound.
     pub(super) fn rebalance_timeout_ms(&self) -> u64 {
-        let members = self.members.values();
-        let timeouts = members.map(|member| member.profile.rebalance_timeout_ms);
-        timeouts
+        self.members
+            .values()
+            .map(|member| member.profile.rebalance_timeout_ms)
             .max()
             .unwrap_or_default()
             .max(REBALANCE_TIMEOUT_MIN_MS)
@@ -283,8 +285,11 @@ impl ClassicGroup {
 
     /// Approximate metadata size for one protocol, summed over all members other than `except`.
     pub(super) fn metadata_bytes(&self, except: Option<&MemberId>) -> usize {
-        let members = self.members.iter().filter(|(id, _)| Some(*id) != except);
-        members.map(|(_, member)| member.metadata_bytes()).sum()
+        self.members
+            .iter()
+            .filter(|(id, _)| Some(*id) != except)
+            .map(|(_, member)| member.metadata_bytes())
+            .sum()
     }
 
     /// Returns the group's earliest deadline.
@@ -295,10 +300,11 @@ impl ClassicGroup {
             Phase::Preparing { deadline_ms, .. } => Some(deadline_ms),
             Phase::Completing | Phase::Stable => None,
         };
-        let due = expiries
+        expiries
             .chain(self.pending_members.values().copied())
-            .chain(phase);
-        due.min().unwrap_or(u64::MAX)
+            .chain(phase)
+            .min()
+            .unwrap_or(u64::MAX)
     }
 
     /// Builds the join response for a member of the current generation.
@@ -319,12 +325,14 @@ impl ClassicGroup {
     }
 
     fn joined_members(&self) -> Vec<JoinedMember> {
-        let members = self.members.iter().map(|(id, member)| JoinedMember {
-            id: id.clone(),
-            instance: member.profile.instance.clone(),
-            metadata: member.metadata(&self.protocol),
-        });
-        members.collect()
+        self.members
+            .iter()
+            .map(|(id, member)| JoinedMember {
+                id: id.clone(),
+                instance: member.profile.instance.clone(),
+                metadata: member.metadata(&self.protocol),
+            })
+            .collect()
     }
 
     /// Builds the sync response for an assignment.
@@ -337,8 +345,8 @@ impl ClassicGroup {
     }
 
     pub(in crate::group) fn subscribed_topics(&self) -> BTreeSet<&TopicName> {
-        let members = self.members.values();
-        members
+        self.members
+            .values()
             .flat_map(|member| member.profile.subscription.topics())
             .collect()
     }

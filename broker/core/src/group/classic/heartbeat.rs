@@ -26,11 +26,16 @@ impl Coordinator {
         caller: &Caller,
     ) -> Result<Phase, Rejection> {
         let now_ms = self.context.now.monotonic_ms;
-        let group = self.classic.get_mut(key);
-        let group = group.ok_or_else(|| unknown_member(key, &caller.member))?;
+        let group = self
+            .classic
+            .get_mut(key)
+            .ok_or_else(|| unknown_member(key, &caller.member))?;
         group.check_caller(key, caller)?;
-        let member = group.members.get_mut(&caller.member);
-        member.expect("the caller was validated").last_heartbeat_ms = now_ms;
+        group
+            .members
+            .get_mut(&caller.member)
+            .expect("the caller was validated")
+            .last_heartbeat_ms = now_ms;
         Ok(group.phase)
     }
 
@@ -42,16 +47,18 @@ impl Coordinator {
         self.check_storage()?;
         let mut group = self.classic.take(key);
         let members = group.members.len();
-        let results = leavers.into_iter().map(|leaver| {
-            let id = group.leaving_member(key, leaver)?;
-            group.pending_members.remove(&id);
-            let removed = group.members.remove(&id);
-            if let Some(ticket) = removed.and_then(|member| member.pending_request) {
-                self.complete_request(key, ticket, Err(unknown_member(key, &id)));
-            }
-            Ok(())
-        });
-        let results: Vec<_> = results.collect();
+        let results: Vec<_> = leavers
+            .into_iter()
+            .map(|leaver| {
+                let id = group.leaving_member(key, leaver)?;
+                group.pending_members.remove(&id);
+                let removed = group.members.remove(&id);
+                if let Some(ticket) = removed.and_then(|member| member.pending_request) {
+                    self.complete_request(key, ticket, Err(unknown_member(key, &id)));
+                }
+                Ok(())
+            })
+            .collect();
         if group.members.len() < members {
             self.prepare_rebalance(key, &mut group);
         }

@@ -412,8 +412,9 @@ fn groups_are_listed_by_name_and_page() {
             .unwrap();
     }
     let page = |namespace: Option<&str>, after: Option<GroupKey>| {
-        let groups = harness.coordinator.list(namespace, after.as_ref(), 2);
-        groups
+        harness
+            .coordinator
+            .list(namespace, after.as_ref(), 2)
             .into_iter()
             .map(|group| group.summary.key)
             .collect::<Vec<_>>()

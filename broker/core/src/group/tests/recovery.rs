@@ -161,11 +161,12 @@ fn replay_matches_the_coordinator_at_every_step() {
 fn every_log_prefix_has_one_owner_per_partition() {
     let mut harness = Harness::new(&[("orders", 9), ("bills", 3)]);
     traffic(&mut harness);
-    let records = harness
+    let records: Vec<_> = harness
         .log
         .iter()
-        .flat_map(|batch| batch.records(1 << 20).unwrap());
-    let records: Vec<_> = records.map(|stored| stored.record).collect();
+        .flat_map(|batch| batch.records(1 << 20).unwrap())
+        .map(|stored| stored.record)
+        .collect();
     let mut replay = Replay::new(Offset::ZERO);
     for (at, record) in records.iter().enumerate() {
         let mut batch = BatchBuilder::new(Compression::None);
@@ -291,9 +292,9 @@ fn groups_stay_within_the_memory_limit() {
     };
     let mut harness = Harness::with_config(&[("orders", 2)], config);
     let join = |member: &str| Request::Join(Box::new(join(member, &["orders"])));
-    let rejected =
-        (0..100).find_map(|number| harness.request(&format!("g{number}"), join("m")).err());
-    let rejected = rejected.expect("there is a bound");
+    let rejected = (0..100)
+        .find_map(|number| harness.request(&format!("g{number}"), join("m")).err())
+        .expect("there is a bound");
     assert!(
         matches!(rejected, Rejection::TooManyGroups { .. }),
         "{rejected}"

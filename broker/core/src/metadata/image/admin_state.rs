@@ -52,16 +52,19 @@ impl Image {
 
     /// Returns the brokers that are not being decommissioned.
     pub fn remaining_brokers(&self) -> impl Iterator<Item = &Broker> {
-        let brokers = self.brokers.values();
-        brokers.filter(|broker| broker.admin_state != AdminState::Leaving)
+        self.brokers
+            .values()
+            .filter(|broker| broker.admin_state != AdminState::Leaving)
     }
 
     pub(super) fn retire_broker(&mut self, broker: BrokerId) -> Result<Applied, Rejected> {
         if self.retired.values().any(|retired| *retired == broker) {
             return Ok(Applied::NoChange);
         }
-        let existing = self.brokers.get(&broker);
-        let existing = existing.ok_or(Rejected::BrokerNotFound { broker })?;
+        let existing = self
+            .brokers
+            .get(&broker)
+            .ok_or(Rejected::BrokerNotFound { broker })?;
         let is_on_broker = |partition: &Partition| {
             partition.replicas.contains(&broker) || partition.moving_to.contains(&broker)
         };

@@ -109,8 +109,10 @@ impl Image {
 
     pub(super) fn set_rack(&mut self, broker: BrokerId, rack: &str) -> Result<Applied, Rejected> {
         check_rack(rack)?;
-        let existing = self.brokers.get_mut(&broker);
-        let existing = existing.ok_or(Rejected::BrokerNotFound { broker })?;
+        let existing = self
+            .brokers
+            .get_mut(&broker)
+            .ok_or(Rejected::BrokerNotFound { broker })?;
         if existing.rack == rack {
             return Ok(Applied::NoChange);
         }

@@ -96,8 +96,9 @@ impl Image {
         };
         for topic in self.all_topics_mut() {
             if topic.partitions.iter().any(has_last_known) {
-                let partitions = Arc::make_mut(topic).partitions.iter_mut();
-                partitions
+                Arc::make_mut(topic)
+                    .partitions
+                    .iter_mut()
                     .filter(|partition| has_last_known(partition))
                     .for_each(|partition| partition.last_known.clear());
             }
@@ -131,8 +132,9 @@ impl Image {
     /// Returns the durability of topics that do not set one.
     pub(super) fn default_durability(&self) -> Durability {
         let defaults = self.topic_defaults.as_ref();
-        let durability = defaults.and_then(|defaults| defaults.config.durability);
-        durability.unwrap_or_default()
+        defaults
+            .and_then(|defaults| defaults.config.durability)
+            .unwrap_or_default()
     }
 }
 
@@ -224,12 +226,13 @@ impl Partition {
         candidates: &[BrokerId],
         live: &LiveBrokers,
     ) -> Option<BrokerId> {
-        let replicas = self.replicas.iter().copied().enumerate();
-        let live_candidates =
-            replicas.filter(|(_, id)| live.contains(*id) && candidates.contains(id));
-        let best = live_candidates
-            .min_by_key(|(position, id)| (live.rank(*id), *position > 0, live.leaderships(*id)));
-        best.map(|(_, id)| id)
+        self.replicas
+            .iter()
+            .copied()
+            .enumerate()
+            .filter(|(_, id)| live.contains(*id) && candidates.contains(id))
+            .min_by_key(|(position, id)| (live.rank(*id), *position > 0, live.leaderships(*id)))
+            .map(|(_, id)| id)
     }
 
     /// Sets the leader. Returns whether it changed, in which case the leader epoch is bumped.
@@ -253,8 +256,10 @@ impl Partition {
 
     /// Returns the first replica, if it is in sync and may lead.
     pub(super) fn preferred_leader(&self, live: &LiveBrokers) -> Option<BrokerId> {
-        let preferred = self.replicas.first().copied();
-        preferred.filter(|id| live.is_fully_available(*id) && self.isr.contains(id))
+        self.replicas
+            .first()
+            .copied()
+            .filter(|id| live.is_fully_available(*id) && self.isr.contains(id))
     }
 
     /// Transfers leadership to the preferred replica, if it qualifies.
@@ -292,9 +297,11 @@ impl Partition {
             return Vec::new();
         }
         let longest_end = self.last_known.values().max();
-        let ends = self.last_known.iter();
-        let at_furthest = ends.filter(|(_, end)| Some(*end) == longest_end);
-        at_furthest.map(|(broker, _)| *broker).collect()
+        self.last_known
+            .iter()
+            .filter(|(_, end)| Some(*end) == longest_end)
+            .map(|(broker, _)| *broker)
+            .collect()
     }
 
     /// Replaces the ISR. While it is below the minimum size nothing can be committed, so replicas

@@ -101,8 +101,10 @@ impl Image {
         members.sort();
         members.dedup();
         let settings = ElectionSettings::of(topic, durability);
-        let partition = topic.partitions.get_mut(index as usize);
-        let partition = partition.expect("the change was validated");
+        let partition = topic
+            .partitions
+            .get_mut(index as usize)
+            .expect("the change was validated");
         match change.resign_in_favor_of {
             Some(follower) => partition.resign(leader, follower.broker),
             None => {

@@ -38,8 +38,10 @@ impl Image {
     pub fn can_reclaim_leadership(&self, broker: BrokerId) -> bool {
         let live = self.live_brokers();
         self.all_topics().any(|topic| {
-            let mut partitions = topic.partitions.iter();
-            partitions.any(|it| it.should_return_to(broker, &live, topic.min_in_sync()))
+            topic
+                .partitions
+                .iter()
+                .any(|it| it.should_return_to(broker, &live, topic.min_in_sync()))
         })
     }
 

@@ -16,9 +16,9 @@ use crate::metadata::rejected::Rejected;
 impl Image {
     /// Returns the partitions that wait for this broker's log end.
     pub fn awaited_log_ends(&self, broker: BrokerId) -> impl Iterator<Item = PartitionKey> {
-        let awaited = self.all_partitions();
-        let awaited = awaited.filter(move |(_, partition)| partition.awaits_end_of(broker));
-        awaited.map(|(key, _)| key)
+        self.all_partitions()
+            .filter(move |(_, partition)| partition.awaits_end_of(broker))
+            .map(|(key, _)| key)
     }
 
     pub(super) fn report_log_ends(&mut self, report: &ReportLogEnds) -> Result<Applied, Rejected> {

@@ -210,8 +210,10 @@ impl Partition {
 
     /// Returns the target replicas that have not been added yet.
     fn new_replicas(&self) -> impl Iterator<Item = BrokerId> {
-        let wanted = self.moving_to.iter().copied();
-        wanted.filter(|id| !self.replicas.contains(id))
+        self.moving_to
+            .iter()
+            .copied()
+            .filter(|id| !self.replicas.contains(id))
     }
 
     fn has_new_replicas(&self) -> bool {
@@ -220,8 +222,10 @@ impl Partition {
 
     /// Returns the added target replicas that are not yet in sync.
     fn catching_up(&self) -> impl Iterator<Item = BrokerId> {
-        let wanted = self.moving_to.iter().copied();
-        wanted.filter(|id| self.replicas.contains(id) && !self.isr.contains(id))
+        self.moving_to
+            .iter()
+            .copied()
+            .filter(|id| self.replicas.contains(id) && !self.isr.contains(id))
     }
 
     /// Whether all target replicas are in sync.

@@ -85,8 +85,9 @@ impl Image {
                 0
             };
             let distances = (0..count - 1).map(|step| 1 + (shift + step) % (count - 1));
-            let order = std::iter::once(0).chain(distances);
-            let order = order.filter_map(|distance| brokers.get((start + distance) % count));
+            let order = std::iter::once(0)
+                .chain(distances)
+                .filter_map(|distance| brokers.get((start + distance) % count));
             let mut replicas: Vec<BrokerId> = Vec::new();
             for _ in 0..replication_factor {
                 let candidates = order.clone().copied().filter(|id| !replicas.contains(id));
@@ -162,8 +163,9 @@ impl Image {
     ) -> Result<Vec<Vec<BrokerId>>, Rejected> {
         let wanted = replication_factor as usize;
         let hosts = self.placement_candidates(replication_factor).into_iter();
-        let replica_counts = hosts.filter_map(|id| Some((id, self.brokers.get(&id)?.replicas)));
-        let mut replica_counts: BTreeMap<BrokerId, usize> = replica_counts.collect();
+        let mut replica_counts: BTreeMap<BrokerId, usize> = hosts
+            .filter_map(|id| Some((id, self.brokers.get(&id)?.replicas)))
+            .collect();
         let (racks, live) = (self.racks(), self.live_brokers());
         let is_up = |id: BrokerId| self.feature_level < SAFETY_LEVEL || live.contains(id);
         let mut plan = Vec::with_capacity(partitions.len());

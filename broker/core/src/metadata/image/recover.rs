@@ -29,8 +29,10 @@ impl Image {
                 partition.elect_unclean(survivor);
             }
         }
-        let surviving = self.brokers.get_mut(&survivor);
-        let surviving = surviving.ok_or(Rejected::BrokerNotFound { broker: survivor })?;
+        let surviving = self
+            .brokers
+            .get_mut(&survivor)
+            .ok_or(Rejected::BrokerNotFound { broker: survivor })?;
         (surviving.admin_state, surviving.fenced, surviving.replicas) =
             (AdminState::Active, false, replicas);
         let mut lost = Vec::new();

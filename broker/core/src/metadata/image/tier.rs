@@ -78,8 +78,9 @@ impl Image {
     }
 
     fn store_tier_head(&mut self, key: PartitionKey, head: TierHead) {
-        let partition = self.partition_mut(key);
-        partition.expect("the head was validated").tier = Some(head);
+        self.partition_mut(key)
+            .expect("the head was validated")
+            .tier = Some(head);
     }
 
     pub(super) fn confirm_tier_deleted(&mut self, id: TopicId) -> Applied {

@@ -144,8 +144,10 @@ impl Image {
     /// most commands skip the sum.
     fn check_kafka_values(&self, id: TopicId, config: &TopicConfig) -> Result<(), Rejected> {
         let topic_bytes = config.kafka.long_bytes();
-        let others = self.topics().filter(|topic| topic.id != id);
-        let others = others.map(|topic| topic.config.kafka.long_bytes());
+        let others = self
+            .topics()
+            .filter(|topic| topic.id != id)
+            .map(|topic| topic.config.kafka.long_bytes());
         if topic_bytes > 0 && topic_bytes + others.sum::<usize>() > KAFKA_LONG_VALUES_BYTES_MAX {
             return Err(Rejected::LimitExceeded {
                 what: "bytes in lists of throttled replicas",
@@ -172,8 +174,11 @@ impl Image {
             assignments,
             config,
         } = update;
-        let name = self.names.get(id);
-        let name = name.ok_or(Rejected::TopicNotFound { id: *id })?.clone();
+        let name = self
+            .names
+            .get(id)
+            .ok_or(Rejected::TopicNotFound { id: *id })?
+            .clone();
         let topic = self.topic(&name).expect("the id index matches the topics");
         if topic.revision != *expected {
             let (expected, actual) = (*expected, topic.revision);
@@ -305,8 +310,8 @@ impl Image {
     /// Returns a topic's tier heads by partition index.
     fn tier_heads(&self, name: &TopicName) -> BTreeMap<u32, TierHead> {
         let partitions = self.topic(name).map(|topic| &topic.partitions);
-        let numbered = (0..).zip(partitions.into_iter().flatten());
-        numbered
+        (0..)
+            .zip(partitions.into_iter().flatten())
             .filter_map(|(index, partition)| Some((index, partition.tier?)))
             .collect()
     }

@@ -99,8 +99,9 @@ impl MarkFile {
             end,
         };
         let position = (mark.sequence % 2) * SLOT_SPACING_BYTES;
-        let written = self.file.write_at(&[&encode_slot(mark)], position);
-        written.map_err(MetadataError::io("write", self.path))?;
+        self.file
+            .write_at(&[&encode_slot(mark)], position)
+            .map_err(MetadataError::io("write", self.path))?;
         self.file
             .sync()
             .map_err(MetadataError::io("sync", self.path))?;

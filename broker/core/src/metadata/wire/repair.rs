@@ -9,16 +9,18 @@ use crate::pb::metadata as pb;
 
 impl From<&ReportReplicas> for pb::ReportReplicas {
     fn from(report: &ReportReplicas) -> pb::ReportReplicas {
-        let conditions = report.conditions.iter();
-        let conditions = conditions.map(|(key, condition)| pb::ReplicaReport {
-            topic: key.topic.into(),
-            partition: key.index,
-            health: match condition {
-                Condition::Healthy => pb::ReplicaHealth::Healthy.into(),
-                Condition::Damaged => pb::ReplicaHealth::Damaged.into(),
-                Condition::Unopened => pb::ReplicaHealth::OpenFailed.into(),
-            },
-        });
+        let conditions = report
+            .conditions
+            .iter()
+            .map(|(key, condition)| pb::ReplicaReport {
+                topic: key.topic.into(),
+                partition: key.index,
+                health: match condition {
+                    Condition::Healthy => pb::ReplicaHealth::Healthy.into(),
+                    Condition::Damaged => pb::ReplicaHealth::Damaged.into(),
+                    Condition::Unopened => pb::ReplicaHealth::OpenFailed.into(),
+                },
+            });
         pb::ReportReplicas {
             broker: Some((&report.broker).into()),
             replicas: conditions.collect(),

@@ -43,11 +43,13 @@ fn start(image: &mut Image, operation: Operation) -> Plan {
 /// Returns how many replicas a broker gains and loses.
 fn gained_and_lost(plan: &Plan, broker: BrokerId) -> (usize, usize) {
     let count = |has_more: fn(&PlannedMove) -> (&Placement, &Placement)| {
-        let gained = plan.moves.iter().map(has_more);
-        let gained = gained.filter(|(with, without)| {
-            with.replicas.contains(&broker) && !without.replicas.contains(&broker)
-        });
-        gained.count()
+        plan.moves
+            .iter()
+            .map(has_more)
+            .filter(|(with, without)| {
+                with.replicas.contains(&broker) && !without.replicas.contains(&broker)
+            })
+            .count()
     };
     let gained = count(|one| (&one.after, &one.before));
     (gained, count(|one| (&one.before, &one.after)))

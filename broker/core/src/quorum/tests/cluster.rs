@@ -201,14 +201,18 @@ impl Cluster {
             now_ms: self.now_ms,
             random: 0,
         };
-        let quorum = self.nodes[&broker].quorum.as_ref();
-        quorum.expect("it is up").status(&context)
+        self.nodes[&broker]
+            .quorum
+            .as_ref()
+            .expect("it is up")
+            .status(&context)
     }
 
     /// Whether `broker` holds an unexpired lease.
     pub(super) fn has_lease(&self, broker: u32) -> bool {
-        let lease_ms = self.status(broker).lease_ms;
-        lease_ms.is_some_and(|ms| !lease::is_expired(ms, self.now_ms))
+        self.status(broker)
+            .lease_ms
+            .is_some_and(|ms| !lease::is_expired(ms, self.now_ms))
     }
 
     pub(super) fn is_fenced(&self, observer: u32, broker: u32) -> bool {
@@ -217,8 +221,12 @@ impl Cluster {
     }
 
     pub(super) fn feature_level(&self, observer: u32) -> u32 {
-        let quorum = self.nodes[&observer].quorum.as_ref();
-        quorum.expect("it is up").image().feature_level()
+        self.nodes[&observer]
+            .quorum
+            .as_ref()
+            .expect("it is up")
+            .image()
+            .feature_level()
     }
 
     /// Registers a broker again, with support for every feature level.

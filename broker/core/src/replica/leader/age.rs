@@ -20,12 +20,11 @@ pub(super) fn check_age(
     };
     let is_set = |timestamp_ms: &i64| *timestamp_ms != NO_TIMESTAMP;
     let smallest = match batch.iter_records(MESSAGE_BYTES_MAX as usize) {
-        Ok(records) => {
-            let timestamps = records
-                .map_while(Result::ok)
-                .map(|it| it.record.timestamp_ms);
-            timestamps.filter(is_set).min()
-        }
+        Ok(records) => records
+            .map_while(Result::ok)
+            .map(|it| it.record.timestamp_ms)
+            .filter(is_set)
+            .min(),
         Err(_) => Some(batch.header().base_timestamp_ms).filter(is_set),
     };
     match smallest.filter(|ms| *ms < now_ms.saturating_sub_unsigned(behind_ms_max)) {

@@ -122,18 +122,17 @@ impl IsrTracker {
                 .flatten()
                 .any(|proposed| proposed == peer)
         };
-        let followers = self.followers.iter();
-        followers.filter(move |(peer, follower)| {
+        self.followers.iter().filter(move |(peer, follower)| {
             follower.is_member || follower.is_joining || is_proposed(peer)
         })
     }
 
     /// Returns the minimum stored end over the counted followers and `leader_end`.
     pub(super) fn min_stored_end(&self, leader_end: Offset) -> Offset {
-        let counted = self.effective_isr_progress();
-        counted.fold(leader_end, |min, (_, follower)| {
-            min.min(follower.stored_end)
-        })
+        self.effective_isr_progress()
+            .fold(leader_end, |min, (_, follower)| {
+                min.min(follower.stored_end)
+            })
     }
 
     /// Updates the followers' targets and stops waiting for joining followers that lag.

@@ -151,13 +151,14 @@ fn a_rename_between_directories_is_atomic_and_needs_both_synced() {
     disk.put(Path::new("b/other"), b"");
     disk.rename(Path::new("a/f"), Path::new("b/f")).unwrap();
     let renamed = |disk: &SimDisk| -> Vec<bool> {
-        let renamed = (0..50).map(|seed| {
-            let after = disk.crash(Survival::Seeded(seed));
-            let found = ["a/f", "b/f"].map(|path| after.read(Path::new(path)).is_some());
-            assert!(found[0] != found[1], "seed {seed}: {found:?}");
-            found[1]
-        });
-        renamed.collect()
+        (0..50)
+            .map(|seed| {
+                let after = disk.crash(Survival::Seeded(seed));
+                let found = ["a/f", "b/f"].map(|path| after.read(Path::new(path)).is_some());
+                assert!(found[0] != found[1], "seed {seed}: {found:?}");
+                found[1]
+            })
+            .collect()
     };
     disk.sync_dir(Path::new("b")).unwrap();
     assert!(renamed(&disk).contains(&true) && renamed(&disk).contains(&false));

@@ -320,15 +320,17 @@ impl Tree {
 
     /// Returns the pages used by files that are linked or still open.
     pub(super) fn used_pages(&self) -> u64 {
-        let files = self.nodes.values().map(|node| match node {
-            Node::File {
-                content,
-                handles,
-                link_count: names,
-            } if *names > 0 || *handles > 0 => content.allocated_pages(),
-            _ => 0,
-        });
-        files.sum()
+        self.nodes
+            .values()
+            .map(|node| match node {
+                Node::File {
+                    content,
+                    handles,
+                    link_count: names,
+                } if *names > 0 || *handles > 0 => content.allocated_pages(),
+                _ => 0,
+            })
+            .sum()
     }
 
     // ---- durability ----

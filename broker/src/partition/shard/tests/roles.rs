@@ -80,8 +80,11 @@ fn a_truncated_record_never_reappears() {
         let end = u64::from(2 + 3 * round);
         fixture.truncate(3 + 2 * round, end);
         fixture.until_end(end);
-        let kept = fixture.view().read(Offset::ZERO, Offset::MAX, usize::MAX);
-        let kept = kept.unwrap().bytes;
+        let kept = fixture
+            .view()
+            .read(Offset::ZERO, Offset::MAX, usize::MAX)
+            .unwrap()
+            .bytes;
         for seed in 0..20 {
             let crashed = Arc::new(disk.crash(Survival::Seeded(seed)));
             let marks = Arc::new(MarkStore::open(crashed.clone(), 1).unwrap());

@@ -28,8 +28,9 @@ pub(super) fn transport(encrypted: bool) -> anyhow::Result<HttpTransporter> {
 }
 
 fn mozilla_roots() -> impl Iterator<Item = reqwest::Certificate> {
-    let authorities = webpki_root_certs::TLS_SERVER_ROOT_CERTS.iter();
-    authorities.filter_map(|der| reqwest::Certificate::from_der(der).ok())
+    webpki_root_certs::TLS_SERVER_ROOT_CERTS
+        .iter()
+        .filter_map(|der| reqwest::Certificate::from_der(der).ok())
 }
 
 fn builder() -> reqwest::ClientBuilder {

@@ -40,8 +40,10 @@ pub(super) fn with_signing<C: SigningCredential>(
 impl<C: SigningCredential> HttpTransport for SigningTransport<C> {
     async fn fetch(&self, request: Request<Buffer>) -> opendal::Result<Response<HttpBody>> {
         let (mut parts, body) = request.into_parts();
-        let signed = self.signer.sign(&mut parts, None).await;
-        signed.map_err(|error| signing_error(&error))?;
+        self.signer
+            .sign(&mut parts, None)
+            .await
+            .map_err(|error| signing_error(&error))?;
         // The client sets this itself, as the HTTP version requires.
         parts.headers.remove(header::HOST);
         let response = self.http.fetch(Request::from_parts(parts, body)).await?;

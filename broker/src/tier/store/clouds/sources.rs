@@ -230,10 +230,10 @@ mod tests {
         assert!(error.contains("AZURE_FEDERATED_TOKEN_FILE"), "{error}");
         let provided = google(None).unwrap();
         let variables = [("GOOGLE_APPLICATION_CREDENTIALS", "/missing")];
-        let provided = provided
+        provided
             .provide_credential(&context(&cloud, &variables))
-            .await;
-        provided.unwrap_err();
+            .await
+            .unwrap_err();
         assert!(cloud.requested_hosts.lock().unwrap().is_empty());
     }
 

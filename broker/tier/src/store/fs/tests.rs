@@ -34,8 +34,10 @@ fn read_all(store: &FsStore, key: &str) -> Result<Bytes, StoreError> {
 }
 
 fn files(disk: &SimDisk) -> Vec<String> {
-    let files = disk.files().into_iter();
-    files.map(|(path, _)| path.display().to_string()).collect()
+    disk.files()
+        .into_iter()
+        .map(|(path, _)| path.display().to_string())
+        .collect()
 }
 
 #[tokio::test]

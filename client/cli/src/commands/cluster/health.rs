@@ -14,8 +14,10 @@ const DEGRADING_REASONS: [&str; 3] = ["BROKER_FENCED", "BROKER_UNREACHABLE", "RE
 pub(super) async fn run(args: OutputArgs, session: &Session) -> Outcome {
     let action = "ask the cluster";
     let (admin, _, coverage) = session.reporter(action).await?;
-    let health = admin.health().await;
-    let mut health = health.map_err(|error| Failure::from_client(action, &error))?;
+    let mut health = admin
+        .health()
+        .await
+        .map_err(|error| Failure::from_client(action, &error))?;
     let coverage = coverage.with_unanswered(std::mem::take(&mut health.unanswered));
     let mut health = HealthView::from(health);
     if !coverage.is_complete() {

@@ -84,8 +84,13 @@ async fn run_query(query: Query, session: &Session) -> Outcome {
         }
         Query::Brokers(args) => {
             let (admin, _, coverage) = session.reporter(action).await?;
-            let brokers = admin.brokers().await.map_err(failed)?;
-            let brokers = brokers.into_iter().map(BrokerView::from).collect();
+            let brokers = admin
+                .brokers()
+                .await
+                .map_err(failed)?
+                .into_iter()
+                .map(BrokerView::from)
+                .collect();
             let coverage = coverage.for_metadata();
             coverage.print(session, args.output, &BrokerList { brokers })
         }

@@ -67,14 +67,17 @@ pub(super) async fn list(args: ListArgs, session: &Session) -> Outcome {
     let (admin, target, coverage) = session.reporter(action).await?;
     let topics: Vec<String> = args.topics.iter().map(|name| target.topic(name)).collect();
     let names: Vec<&str> = topics.iter().map(String::as_str).collect();
-    let metadata = admin.metadata(&names).await;
-    let metadata = metadata.map_err(|error| Failure::from_client(action, &error))?;
+    let metadata = admin
+        .metadata(&names)
+        .await
+        .map_err(|error| Failure::from_client(action, &error))?;
     let views = metadata
         .topics
         .into_iter()
         .flat_map(PartitionView::from_topic);
-    let partitions = views.filter(|view| !args.moving || !view.moving_to.is_empty());
-    let partitions = partitions.collect();
+    let partitions = views
+        .filter(|view| !args.moving || !view.moving_to.is_empty())
+        .collect();
     let coverage = coverage.for_metadata();
     coverage.print(session, args.output.output, &PartitionList { partitions })?;
     match metadata.missing_topics.first() {
@@ -105,8 +108,9 @@ pub(super) async fn move_one(args: MoveArgs, session: &Session) -> Outcome {
     let verb = if args.stop { "stop moving" } else { "move" };
     let action = format!("{verb} {topic}/{}", args.partition);
     let move_one = async |dry_run| {
-        let moved = admin.move_partition(&topic, args.partition, &args.to, dry_run);
-        moved.await
+        admin
+            .move_partition(&topic, args.partition, &args.to, dry_run)
+            .await
     };
     let connection = (session, &admin);
     run_operation(
@@ -129,8 +133,9 @@ pub(super) async fn elect(args: ElectArgs, session: &Session) -> Outcome {
     let action =
         format!("have broker {broker} lead {topic}/{partition} and lose the records that it lacks");
     let elect = async |dry_run| {
-        let elected = admin.elect_leader_with_loss(&topic, partition, broker, dry_run);
-        elected.await
+        admin
+            .elect_leader_with_loss(&topic, partition, broker, dry_run)
+            .await
     };
     run_operation(
         &action,

@@ -72,8 +72,7 @@ fn kubeconfig_to_store(
             .iter()
             .flat_map(std::env::split_paths)
             .filter(|path| !path.as_os_str().is_empty());
-        let first = files.next();
-        first.filter(|_| files.next().is_none())
+        files.next().filter(|_| files.next().is_none())
     });
     let path = expand_home(named?).ok()?;
     Some(std::path::absolute(&path).unwrap_or(path))

@@ -53,8 +53,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 return Err(Failure::usage("a context needs an address")
                     .fix(format!("headwater context add {name} --endpoint HOST:PORT")));
             };
-            let address = session.client_config(endpoint).address();
-            address.map_err(|error| {
+            session.client_config(endpoint).address().map_err(|error| {
                 Failure::from_client(&format!("add context {name}"), &error).exit(Exit::Usage)
             })?;
             let context = Context {

@@ -39,8 +39,10 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     let name = target.topic(&args.group);
     let on_screen = args.output.output == Format::Table && std::io::stdout().is_terminal();
     loop {
-        let group = admin.get_group(&name).await;
-        let group = group.map_err(|error| failed("describe", &name, &error))?;
+        let group = admin
+            .get_group(&name)
+            .await
+            .map_err(|error| failed("describe", &name, &error))?;
         if args.watch.is_some() && on_screen {
             line(CLEAR)?;
         }

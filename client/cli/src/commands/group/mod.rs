@@ -58,8 +58,10 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         Command::Describe { group, output } => {
             let (admin, target) = session.admin("describe a group").await?;
             let name = target.topic(&group);
-            let group = admin.get_group(&name).await;
-            let group = group.map_err(|error| failed("describe", &name, &error))?;
+            let group = admin
+                .get_group(&name)
+                .await
+                .map_err(|error| failed("describe", &name, &error))?;
             print(output.output, &views::GroupView::from(group))
         }
         Command::Lag(args) => lag::run(args, session).await,
@@ -67,8 +69,9 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
         Command::Delete { group, yes } => {
             let (admin, target) = session.admin("delete a group").await?;
             let name = target.topic(&group);
-            let offsets = admin.group_offsets(&name).await;
-            let offsets = offsets
+            let offsets = admin
+                .group_offsets(&name)
+                .await
                 .map_err(|error| failed("delete", &name, &error))?
                 .len();
             let partitions = pluralize(offsets, "partition");

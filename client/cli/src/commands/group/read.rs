@@ -52,8 +52,10 @@ async fn consume_batches(
     sink: &mut impl Sink,
 ) -> Outcome {
     loop {
-        let batch = consumer.next_batch().await;
-        let batch = batch.map_err(|error| super::failed("read as", group, &error))?;
+        let batch = consumer
+            .next_batch()
+            .await
+            .map_err(|error| super::failed("read as", group, &error))?;
         for record in &batch.records {
             if sink.record(record)?.is_break() {
                 // Commit only up to this record. The next consumer gets the rest of the batch.

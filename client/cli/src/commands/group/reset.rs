@@ -63,8 +63,10 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         .map(|topic| (topic, args.partitions.clone()))
         .collect();
     let reset = async |dry_run| {
-        let moved = admin.reset_offsets(&name, &selection, to, dry_run).await;
-        let moved = moved.map_err(|error| failed("reset", &name, &error))?;
+        let moved = admin
+            .reset_offsets(&name, &selection, to, dry_run)
+            .await
+            .map_err(|error| failed("reset", &name, &error))?;
         Ok::<_, Failure>(ResetList::from(moved))
     };
     let effect = reset(true).await?;

@@ -162,8 +162,10 @@ fn select<'a>(
 
 /// Returns the object's finalizers except `finalizer`.
 fn finalizers_without(object: &ObjectMeta, finalizer: &str) -> Vec<String> {
-    let finalizers = object.finalizers.iter().flatten();
-    finalizers
+    object
+        .finalizers
+        .iter()
+        .flatten()
         .filter(|name| *name != finalizer)
         .cloned()
         .collect()

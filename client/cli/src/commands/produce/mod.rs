@@ -164,8 +164,7 @@ pub(crate) struct Args {
 }
 
 fn parse_encoding(name: &str) -> Result<&'static Encoding, String> {
-    let found = Encoding::for_label_no_replacement(name.as_bytes());
-    found.ok_or_else(|| {
+    Encoding::for_label_no_replacement(name.as_bytes()).ok_or_else(|| {
         "unknown encoding; use utf-8, utf-16le, windows-1252, shift_jis, gb18030 or another \
          WHATWG encoding"
             .to_owned()

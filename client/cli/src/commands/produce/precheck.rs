@@ -36,16 +36,19 @@ impl Precheck {
     /// broker's clock.
     pub(super) fn may_be_rejected(&self, record: &ProducerRecord) -> bool {
         let bytes = |bytes: &Option<bytes::Bytes>| bytes.as_ref().map_or(0, bytes::Bytes::len);
-        let headers = record.headers.iter();
-        let headers = headers.map(|header| header.name.len() + bytes(&header.value));
+        let headers = record
+            .headers
+            .iter()
+            .map(|header| header.name.len() + bytes(&header.value));
         if bytes(&record.key) + bytes(&record.value) + headers.sum::<usize>() > self.bytes_max {
             return true;
         }
         let Some((clock_ms, observed_at)) = self.clock else {
             return true;
         };
-        let time_ms = record.timestamp_ms;
-        let time_ms = time_ms.unwrap_or_else(|| Timestamp::now().as_millisecond());
+        let time_ms = record
+            .timestamp_ms
+            .unwrap_or_else(|| Timestamp::now().as_millisecond());
         let ahead_ms = time_ms.saturating_sub(clock_ms);
         ahead_ms > self.ahead_ms_max
             && i128::from(ahead_ms)

@@ -88,8 +88,7 @@ impl LocalBroker {
 
     /// The address for Kafka clients.
     pub(super) fn kafka_endpoint(&self) -> Option<String> {
-        let address = self.running.kafka_address();
-        address.map(advertised)
+        self.running.kafka_address().map(advertised)
     }
 
     pub(super) fn http_endpoint(&self) -> String {

@@ -27,8 +27,11 @@ impl Printable for ReportView {
     }
 
     fn names(&self) -> Vec<String> {
-        let topics = self.0.topics.iter();
-        topics.map(|topic| topic.topic.clone()).collect()
+        self.0
+            .topics
+            .iter()
+            .map(|topic| topic.topic.clone())
+            .collect()
     }
 }
 

@@ -57,8 +57,10 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 return note_no_topics(session, &target);
             };
             let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
-            let status = admin.tier_status(&topics).await;
-            let status = status.map_err(|error| Failure::from_client(action, &error))?;
+            let status = admin
+                .tier_status(&topics)
+                .await
+                .map_err(|error| Failure::from_client(action, &error))?;
             let coverage = coverage.with_unanswered(status.unanswered.clone());
             let mut view = status::StatusView::from(status);
             if coverage.single_broker {
@@ -86,8 +88,10 @@ async fn resolve_topics(
     let Some(namespace) = &target.namespace else {
         return Ok(Some(Vec::new()));
     };
-    let listed = admin.list_topics(Some(namespace)).await;
-    let listed = listed.map_err(|error| Failure::from_client(action, &error))?;
+    let listed = admin
+        .list_topics(Some(namespace))
+        .await
+        .map_err(|error| Failure::from_client(action, &error))?;
     let names: Vec<_> = listed.into_iter().map(|topic| topic.name).collect();
     Ok((!names.is_empty()).then_some(names))
 }

@@ -50,8 +50,8 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         "let cluster {cluster} delete its objects again? Cluster {holder} loses the records in them"
     );
     session.ui.confirm(&prompt, args.yes)?;
-    let released = release(options).await;
-    released
+    release(options)
+        .await
         .map_err(|error| Failure::new("cannot release the objects").why(format!("{error:#}")))?;
     session.ui.note(format!(
         "cluster {holder} no longer holds the objects of cluster {cluster}; deletion resumes within a minute"

@@ -40,8 +40,10 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
         return super::note_no_topics(session, &target);
     };
     let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
-    let events = admin.verify_tier(&topics, !args.quick).await;
-    let events = events.map_err(|error| Failure::from_client(action, &error))?;
+    let events = admin
+        .verify_tier(&topics, !args.quick)
+        .await
+        .map_err(|error| Failure::from_client(action, &error))?;
     let mut verification = Verification::default();
     let outcome = collect_events(events, &mut verification, session.ui).await;
     if let Some(summary) = verification
@@ -293,8 +295,7 @@ impl Printable for Verification {
     }
 
     fn names(&self) -> Vec<String> {
-        let keys = self.problems.iter().map(|p| p.object_key.clone());
-        keys.collect()
+        self.problems.iter().map(|p| p.object_key.clone()).collect()
     }
 }
 

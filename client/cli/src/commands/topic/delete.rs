@@ -58,8 +58,10 @@ pub(super) async fn delete_topics(args: TopicArgs, session: &Session) -> Outcome
     let (mut topics, mut described) = (Vec::new(), Vec::new());
     for topic in &args.topics {
         let topic = super::get(&admin, &target.topic(topic)).await?;
-        let partitions = admin.list_partitions(&topic.name).await;
-        let partitions = partitions.map_err(|error| super::failed("find", &topic.name, &error))?;
+        let partitions = admin
+            .list_partitions(&topic.name)
+            .await
+            .map_err(|error| super::failed("find", &topic.name, &error))?;
         let held = partitions
             .iter()
             .map(|p| p.high_watermark - p.log_start_offset);
@@ -112,8 +114,10 @@ pub(super) async fn delete_records(args: RecordArgs, session: &Session) -> Outco
         args.yes,
     )?;
     let request: Vec<_> = partitions.iter().map(|p| (*p, args.before.0)).collect();
-    let responses = admin.delete_records(&name, &request).await;
-    let responses = responses.map_err(|error| super::failed("delete records of", &name, &error))?;
+    let responses = admin
+        .delete_records(&name, &request)
+        .await
+        .map_err(|error| super::failed("delete records of", &name, &error))?;
     let mut done = Vec::new();
     let mut failures = Vec::new();
     for response in responses {

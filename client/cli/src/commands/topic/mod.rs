@@ -149,8 +149,10 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
             let (admin, target, coverage) = session.reporter("describe a topic").await?;
             let name = target.topic(&topic);
             let topic = get(&admin, &name).await?;
-            let listed = admin.describe_partitions(&name).await;
-            let listed = listed.map_err(|error| failed("describe", &name, &error))?;
+            let listed = admin
+                .describe_partitions(&name)
+                .await
+                .map_err(|error| failed("describe", &name, &error))?;
             let description = TopicDescription::new(topic, listed.partitions);
             let coverage = coverage.for_metadata().with_unanswered(listed.unanswered);
             coverage.print(session, output.output, &description)
@@ -180,8 +182,10 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 let skip_prompt = yes || dry_run;
                 tiering::preview(&admin, session, &mut wanted, &paths, skip_prompt).await?;
             }
-            let changed = admin.update_topic(wanted, &paths, dry_run).await;
-            let changed = changed.map_err(|error| failed("change", &name, &error))?;
+            let changed = admin
+                .update_topic(wanted, &paths, dry_run)
+                .await
+                .map_err(|error| failed("change", &name, &error))?;
             let done = if dry_run {
                 "could be changed"
             } else {
@@ -206,8 +210,10 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 ),
                 yes,
             )?;
-            let grown = admin.add_partitions(&name, to).await;
-            let grown = grown.map_err(|error| failed("grow", &name, &error))?;
+            let grown = admin
+                .add_partitions(&name, to)
+                .await
+                .map_err(|error| failed("grow", &name, &error))?;
             let partitions = pluralize(grown.partitions, "partition");
             session.ui.note(format!("{} has {partitions}", grown.name));
             print_topic(output, &grown)

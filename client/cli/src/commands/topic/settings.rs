@@ -29,10 +29,11 @@ fn flag(setting: &'static Setting) -> Arg {
     // Parses a value into its numeric form, or `None` for `default`.
     let read = |text: &str| match text {
         "default" => Ok(None),
-        _ => {
-            let number = setting.form.parse(text).map(Some);
-            number.map_err(|problem| format!("{text:?} {problem}"))
-        }
+        _ => setting
+            .form
+            .parse(text)
+            .map(Some)
+            .map_err(|problem| format!("{text:?} {problem}")),
     };
     let help = setting.help.trim_end_matches('.');
     Arg::new(setting.name)
@@ -61,8 +62,7 @@ impl clap::FromArgMatches for SettingArgs {
             };
             args.paths.push(setting.path);
             if let Some(number) = given {
-                let set = args.config.set(setting, *number);
-                set.map_err(|problem| {
+                args.config.set(setting, *number).map_err(|problem| {
                     let message = format!("--{} {problem}\n", setting.flags[0]);
                     Error::raw(ErrorKind::ValueValidation, message)
                 })?;

@@ -29,8 +29,10 @@ pub(super) async fn preview(
 ) -> Outcome {
     let before = super::get(admin, &wanted.name).await?;
     wanted.revision = before.revision;
-    let after = admin.update_topic(wanted.clone(), paths, true).await;
-    let after = after.map_err(|error| super::failed("change", &wanted.name, &error))?;
+    let after = admin
+        .update_topic(wanted.clone(), paths, true)
+        .await
+        .map_err(|error| super::failed("change", &wanted.name, &error))?;
     let config = |topic: &Topic| topic.effective_config.unwrap_or_default();
     let (current, updated) = (config(&before), config(&after));
     let message = |effect: &Effect| format!("{}: {}", before.name, effect.description);

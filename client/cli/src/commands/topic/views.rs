@@ -112,11 +112,13 @@ impl Printable for TopicList {
         }
         let row = |topic: &TopicView| {
             let setting = |name: &str| {
-                let mut given = topic.effective_config.given();
-                let entry = given.find(|(setting, _)| setting.name == name);
-                entry.map_or(String::new(), |(setting, number)| {
-                    format_setting(setting, number)
-                })
+                topic
+                    .effective_config
+                    .given()
+                    .find(|(setting, _)| setting.name == name)
+                    .map_or(String::new(), |(setting, number)| {
+                        format_setting(setting, number)
+                    })
             };
             let retention = match topic.effective_config.0.cleanup_policy() {
                 CleanupPolicy::Compact => "forever".to_owned(),

@@ -49,8 +49,12 @@ impl World {
         quorum
             .retired_storage_ids
             .extend(removed.map(|member| member.storage_id));
-        let live = quorum.members.iter().filter(|member| !member.fenced);
-        let live: Vec<i32> = live.map(|member| member.broker_id).collect();
+        let live: Vec<i32> = quorum
+            .members
+            .iter()
+            .filter(|member| !member.fenced)
+            .map(|member| member.broker_id)
+            .collect();
         let leader = quorum
             .quorum_leader
             .filter(|id| live.contains(id))
@@ -106,8 +110,11 @@ impl World {
     }
 
     fn member(&mut self, id: i32) -> &mut Member {
-        let mut members = self.quorum.members.iter_mut();
-        members.find(|member| member.broker_id == id).unwrap()
+        self.quorum
+            .members
+            .iter_mut()
+            .find(|member| member.broker_id == id)
+            .unwrap()
     }
 
     fn reassign(&mut self, id: i32, leaving: bool, assigned: bool) {

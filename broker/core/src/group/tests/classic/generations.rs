@@ -24,8 +24,11 @@ fn members_join_and_each_receives_its_assignment_from_the_leader() {
     );
     assert_eq!(leader.generation, other.generation);
     assert!(leader.member.as_str().starts_with("a-"));
-    let members = leader.members.iter();
-    let members: Vec<_> = members.map(|it| (&it.id, &it.metadata[..])).collect();
+    let members: Vec<_> = leader
+        .members
+        .iter()
+        .map(|it| (&it.id, &it.metadata[..]))
+        .collect();
     let metadata = &b"range: orders"[..];
     assert_eq!(
         members,

@@ -73,8 +73,11 @@ fn new_replicas_go_to_drained_brokers_only_where_there_are_too_few_others() {
         topic.replication_factor = Some(replication_factor);
         image.apply(&Command::CreateTopic(topic)).unwrap();
         let topic = image.topic_by_id(topic_id(number)).unwrap();
-        let leaders = topic.partitions.iter().map(|p| p.leader.unwrap().0);
-        let leaders: Vec<_> = leaders.collect();
+        let leaders: Vec<_> = topic
+            .partitions
+            .iter()
+            .map(|p| p.leader.unwrap().0)
+            .collect();
         assert!(!leaders.contains(&1), "{leaders:?}");
         image.broker(BrokerId(1)).unwrap().replicas
     };

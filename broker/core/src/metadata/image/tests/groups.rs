@@ -157,8 +157,12 @@ fn a_registration_raises_the_groups_topics_leader_epochs() {
         .iter()
         .filter(|(key, _)| key.topic == topic_id(ID).0);
     assert_eq!(groups_partitions.count(), 16);
-    let raised = image.topic_by_id(topic_id(ID)).unwrap().partitions.iter();
-    let raised = raised.filter(|partition| partition.leader_epoch == LeaderEpoch(1));
+    let raised = image
+        .topic_by_id(topic_id(ID))
+        .unwrap()
+        .partitions
+        .iter()
+        .filter(|partition| partition.leader_epoch == LeaderEpoch(1));
     assert_eq!(raised.count(), 16);
 }
 

@@ -30,8 +30,9 @@ pub(in crate::peer::forward) trait Legacy: Sized {
 }
 
 pub(super) fn encode(value: impl Legacy) -> Bytes {
-    let json = serde_json::to_vec(&value.into_json());
-    json.expect("only maps can fail, and there are none").into()
+    serde_json::to_vec(&value.into_json())
+        .expect("only maps can fail, and there are none")
+        .into()
 }
 
 pub(super) fn decode<T: Legacy>(json: &[u8]) -> Result<T, DecodeError> {

@@ -53,20 +53,21 @@ pub(crate) async fn restart(args: RestartArgs, session: &Session) -> Outcome {
         .exit(Exit::NotFound)
         .fix("give the --data-dir of the running `headwater cluster start`")
     })?;
-    let response = tokio::time::timeout(session.timeout, exchange(stream, args.broker)).await;
-    let response = response.map_err(|_| {
-        let log = args.data_dir.join(format!("{name}.log"));
-        Failure::new(format!(
-            "{name} is not ready after {}",
-            format_duration(session.timeout)
-        ))
-        .exit(Exit::Timeout)
-        .why("the restart continues, but needs a majority of the brokers")
-        .fix(format!(
-            "restart the other stopped brokers, or see {}",
-            log.display()
-        ))
-    })?;
+    let response = tokio::time::timeout(session.timeout, exchange(stream, args.broker))
+        .await
+        .map_err(|_| {
+            let log = args.data_dir.join(format!("{name}.log"));
+            Failure::new(format!(
+                "{name} is not ready after {}",
+                format_duration(session.timeout)
+            ))
+            .exit(Exit::Timeout)
+            .why("the restart continues, but needs a majority of the brokers")
+            .fix(format!(
+                "restart the other stopped brokers, or see {}",
+                log.display()
+            ))
+        })?;
     let process = response
         .unwrap_or_else(|_| Err("the cluster has stopped".to_owned()))
         .map_err(|why| Failure::new(format!("cannot restart {name}")).why(why))?;

@@ -73,8 +73,8 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
     let dir = layout.dir.display();
     session.ui.note(format!("starting {count}, data in {dir}"));
     let config = session.client_config(&layout.endpoint());
-    let client = Client::connect_lazy(config.request_timeout(Duration::from_secs(2)));
-    let client = client.map_err(|error| Failure::from_client("find the brokers", &error))?;
+    let client = Client::connect_lazy(config.request_timeout(Duration::from_secs(2)))
+        .map_err(|error| Failure::from_client("find the brokers", &error))?;
     let mut processes = Processes::default();
     // New brokers join one at a time, so that their ids match their directory numbers.
     let (existing, mut new): (Vec<_>, VecDeque<_>) = layout.start_order();
@@ -170,8 +170,9 @@ pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
             _ = stop_signal() => {}
         }
     };
-    let result = headwater_broker::run(settings, stop).await;
-    result.map_err(|error| Failure::new(format!("the broker has failed: {error:#}")))
+    headwater_broker::run(settings, stop)
+        .await
+        .map_err(|error| Failure::new(format!("the broker has failed: {error:#}")))
 }
 
 /// Reads settings from the file and flags only. Environment variables are ignored, because all

@@ -94,8 +94,8 @@ impl Ports {
     fn take(&mut self, first: SocketAddr, step: usize) -> Option<SocketAddr> {
         let ports = (first.port()..=u16::MAX).step_by(step).take(ATTEMPTS_MAX);
         // With port 0 the system picks one at each attempt.
-        let ports = ports.map(|port| if first.port() == 0 { 0 } else { port });
         ports
+            .map(|port| if first.port() == 0 { 0 } else { port })
             .filter_map(|port| {
                 TcpListener::bind((first.ip(), port))
                     .ok()?

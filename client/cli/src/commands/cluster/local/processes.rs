@@ -48,8 +48,7 @@ impl Processes {
         let failed = |error: io::Error| {
             Failure::new(format!("cannot start {}", broker.name())).why(error.to_string())
         };
-        let machine = Machine::detect();
-        let machine = machine.map_err(|error| failed(io::Error::other(error)))?;
+        let machine = Machine::detect().map_err(|error| failed(io::Error::other(error)))?;
         let memory_bytes = machine.memory.bytes / layout.brokers.len() as u64;
         let program = self.program.clone().map_or_else(std::env::current_exe, Ok);
         let mut command = Command::new(self.program.insert(program.map_err(failed)?));
@@ -131,8 +130,9 @@ impl Processes {
 
     /// Whether the broker is running and not shutting down.
     pub(super) fn is_up(&self, broker: &LocalBroker) -> bool {
-        let mut running = self.running.iter();
-        running.any(|process| process.broker.number == broker.number && process.stdin.is_some())
+        self.running
+            .iter()
+            .any(|process| process.broker.number == broker.number && process.stdin.is_some())
     }
 
     /// Waits for the next broker to exit.

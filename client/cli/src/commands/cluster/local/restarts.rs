@@ -66,8 +66,9 @@ impl Restarts {
 
     /// Brokers whose new process is running.
     pub(super) fn starting(&self, processes: &Processes) -> Vec<LocalBroker> {
-        let brokers = self.pending.iter().map(|(broker, _)| broker);
-        brokers
+        self.pending
+            .iter()
+            .map(|(broker, _)| broker)
             .filter(|broker| processes.is_up(broker))
             .cloned()
             .collect()

@@ -149,10 +149,10 @@ async fn read_with_timeout(
     action: &str,
     read: impl Future<Output = io::Result<String>>,
 ) -> Outcome<String> {
-    let read = timeout(session.timeout, read)
+    timeout(session.timeout, read)
         .await
-        .unwrap_or_else(|elapsed| Err(elapsed.into()));
-    read.map_err(|error| Failure::new(format!("cannot {action}")).why(error.to_string()))
+        .unwrap_or_else(|elapsed| Err(elapsed.into()))
+        .map_err(|error| Failure::new(format!("cannot {action}")).why(error.to_string()))
 }
 
 /// Fetches the quorum, brokers and partitions from the first ready broker that responds.

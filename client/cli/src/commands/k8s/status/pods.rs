@@ -50,8 +50,11 @@ pub(super) fn belongs_to<K: kube::Resource>(object: &K, cluster: &Cluster) -> bo
 
 /// Returns one view per pod, plus one for each broker in the status that has no pod.
 pub(super) fn brokers(cluster: &Cluster, pods: &[&Pod]) -> Vec<BrokerView> {
-    let known = cluster.status.iter().flat_map(|status| &status.brokers);
-    let known: Vec<&BrokerStatus> = known.collect();
+    let known: Vec<&BrokerStatus> = cluster
+        .status
+        .iter()
+        .flat_map(|status| &status.brokers)
+        .collect();
     let status_of = |name: &str| known.iter().find(|broker| broker.pod == name).copied();
     let mut views: Vec<_> = pods
         .iter()
@@ -105,8 +108,7 @@ fn remarks(pod: &Pod, containers: &[&ContainerStatus]) -> Vec<String> {
     let status = pod.status.as_ref();
     let unscheduled = status
         .iter()
-        .flat_map(|status| status.conditions.iter().flatten());
-    let unscheduled = unscheduled
+        .flat_map(|status| status.conditions.iter().flatten())
         .filter(|condition| condition.type_ == "PodScheduled" && condition.status == "False");
     remarks.extend(unscheduled.filter_map(|condition| condition.message.clone()));
     remarks.extend(status.and_then(|status| status.message.clone()));
@@ -143,8 +145,12 @@ pub(super) fn claims(
     pods: &[&Pod],
     claims: &[PersistentVolumeClaim],
 ) -> Vec<ClaimView> {
-    let known = cluster.status.iter().flat_map(|status| &status.brokers);
-    let known: Vec<&str> = known.filter_map(|broker| broker.claim.as_deref()).collect();
+    let known: Vec<&str> = cluster
+        .status
+        .iter()
+        .flat_map(|status| &status.brokers)
+        .filter_map(|broker| broker.claim.as_deref())
+        .collect();
     let in_namespace = claims
         .iter()
         .filter(|claim| claim.metadata.namespace == cluster.metadata.namespace);
@@ -162,11 +168,9 @@ pub(super) fn claims(
 }
 
 fn uses(pod: &Pod, claim: &str) -> bool {
-    let volumes = pod
-        .spec
+    pod.spec
         .iter()
-        .flat_map(|spec| spec.volumes.iter().flatten());
-    volumes
+        .flat_map(|spec| spec.volumes.iter().flatten())
         .filter_map(|volume| volume.persistent_volume_claim.as_ref())
         .any(|source| source.claim_name == claim)
 }

@@ -189,8 +189,11 @@ fn topics(topics: &[TopicView], paint: Paint) -> String {
         (_, not_ready) => format!("{total}: {}", paint.red(format!("{not_ready} not Ready"))),
     };
     let all = topics.len() <= TOPICS_SHOWN_MAX;
-    let shown = topics.iter().filter(|topic| all || !topic.standing.ready);
-    let shown: Vec<_> = shown.take(TOPICS_SHOWN_MAX).collect();
+    let shown: Vec<_> = topics
+        .iter()
+        .filter(|topic| all || !topic.standing.ready)
+        .take(TOPICS_SHOWN_MAX)
+        .collect();
     if shown.is_empty() {
         return text;
     }
@@ -260,8 +263,7 @@ fn warnings(warnings: &[WarningView], paint: Paint) -> String {
 
 /// Collapses untrusted text to one line and strips control characters.
 fn one_line(text: &str) -> String {
-    let words = text.split(|c: char| c.is_whitespace() || c.is_control());
-    words
+    text.split(|c: char| c.is_whitespace() || c.is_control())
         .filter(|word| !word.is_empty())
         .collect::<Vec<_>>()
         .join(" ")

@@ -124,8 +124,9 @@ impl Readiness {
 impl StatusView {
     /// Builds the view from Kubernetes objects only. Broker health is added later.
     pub(super) fn new(snapshot: &Snapshot, now: Timestamp) -> StatusView {
-        let clusters = snapshot.clusters.iter();
-        let mut clusters: Vec<_> = clusters
+        let mut clusters: Vec<_> = snapshot
+            .clusters
+            .iter()
             .map(|cluster| ClusterView::new(cluster, snapshot, now))
             .collect();
         clusters.sort_by(|a, b| (&a.namespace, &a.name).cmp(&(&b.namespace, &b.name)));
@@ -169,8 +170,11 @@ impl StatusView {
 impl ClusterView {
     fn new(cluster: &Cluster, snapshot: &Snapshot, now: Timestamp) -> ClusterView {
         let (namespace, name) = (cluster.namespace().unwrap_or_default(), cluster.name_any());
-        let pods = snapshot.pods.iter().filter(|pod| belongs_to(*pod, cluster));
-        let pods: Vec<&Pod> = pods.collect();
+        let pods: Vec<&Pod> = snapshot
+            .pods
+            .iter()
+            .filter(|pod| belongs_to(*pod, cluster))
+            .collect();
         let claims = claims(cluster, &pods, &snapshot.claims);
         let topics = topics(&namespace, &name, &snapshot.topics);
         let topics_here = topics.iter().filter(|topic| topic.namespace == namespace);

@@ -49,10 +49,9 @@ pub(super) fn warnings(
                 .strip_prefix(&name)
                 .and_then(|rest| rest.strip_prefix('-'))
                 .is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit())),
-            _ => {
-                let after = object_name.strip_prefix(&name);
-                after.is_some_and(|rest| rest.is_empty() || rest == "-brokers")
-            }
+            _ => object_name
+                .strip_prefix(&name)
+                .is_some_and(|rest| rest.is_empty() || rest == "-brokers"),
         };
         let is_resolved = !matches!(kind, "Cluster" | "Topic")
             && ready_since.is_some_and(|ready| last_seen(event) <= ready);
@@ -73,10 +72,12 @@ pub(super) fn warnings(
             age: now.duration_since(last_seen).try_into().unwrap_or_default(),
         }
     };
-    let warnings = events
+    let mut warnings: Vec<_> = events
         .iter()
-        .filter(|event| event.type_.as_deref() == Some("Warning"));
-    let mut warnings: Vec<_> = warnings.filter(is_relevant).map(warning).collect();
+        .filter(|event| event.type_.as_deref() == Some("Warning"))
+        .filter(is_relevant)
+        .map(warning)
+        .collect();
     warnings.retain(|warning| warning.age <= AGE_MAX);
     warnings.sort_by_key(|warning| std::cmp::Reverse(warning.last_seen));
     deduplicate(warnings)
@@ -128,6 +129,11 @@ fn last_seen(event: &Event) -> Timestamp {
 }
 
 fn count(event: &Event) -> i32 {
-    let series = event.series.as_ref().and_then(|series| series.count);
-    series.or(event.count).unwrap_or(1).max(1)
+    event
+        .series
+        .as_ref()
+        .and_then(|series| series.count)
+        .or(event.count)
+        .unwrap_or(1)
+        .max(1)
 }
