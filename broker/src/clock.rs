@@ -173,7 +173,7 @@ mod tests {
         assert_eq!(
             check(&mut detector, 67, 67),
             Some(ClockAnomaly::Jump),
-            "back again"
+            "a backward jump"
         );
         assert_eq!(check(&mut detector, 127, 127), None);
     }

@@ -128,7 +128,7 @@ async fn probe(parts: &MonitorParts, peer: BrokerId) -> Probe {
     }
 }
 
-/// Whether the peer rejected the request or the connection, or its name does not resolve.
+/// Whether the peer rejected the request or refused the connection, or its name does not resolve.
 fn is_down(status: &Status) -> bool {
     let is_rejected = |error: &(dyn Error + 'static)| {
         let kind = error.downcast_ref().map(io::Error::kind);

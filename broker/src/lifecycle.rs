@@ -7,14 +7,14 @@ use tokio::sync::{mpsc, watch};
 /// The phases of a broker's lifecycle.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Phase {
-    /// It belongs to no cluster, and waits for a request to form or join one.
+    /// The broker belongs to no cluster, and waits for a request to form or join one.
     Unformed,
-    /// It is opening its data directory.
+    /// The broker is opening its data directory.
     #[default]
     Opening,
-    /// It serves clients.
+    /// The broker serves clients.
     Serving,
-    /// It is shutting down.
+    /// The broker is shutting down.
     Draining,
 }
 
@@ -42,11 +42,11 @@ pub(crate) struct LifecycleHandle {
     pub(crate) admissions: mpsc::Sender<Admission>,
 }
 
-/// The way in which an unformed broker enters a cluster.
+/// A request for an unformed broker to enter a cluster.
 #[derive(Clone, Debug)]
 pub(crate) enum Admission {
-    /// It forms this cluster.
+    /// Form this cluster.
     Form(ClusterId),
-    /// It joins the brokers at these internal addresses.
+    /// Join the brokers at these internal addresses.
     Join(Vec<String>),
 }

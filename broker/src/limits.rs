@@ -501,7 +501,7 @@ pub const METADATA_COMMANDS_PER_GROUP_MAX: usize = 128;
 pub const ACCEPT_BACKLOG: u32 = 4_096;
 
 /// Time that an operator-managed broker waits for another process to release its data directory. A
-/// process that was told to stop has exited by then, or never will.
+/// process that was signalled to stop has exited by then, or never will.
 pub const DIRECTORY_WAIT: Duration = Duration::from_secs(120);
 /// Polling interval during [`DIRECTORY_WAIT`].
 pub const DIRECTORY_POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -115,7 +115,7 @@ impl Recovery {
         let cluster = image.cluster().context("the cluster is not formed")?.id;
         ensure!(
             bucket::clusters(&*store).await?.contains(&cluster.0),
-            "{} has no objects of cluster {cluster}; give the brokers' tier.url",
+            "{} has no objects of cluster {cluster}; specify the brokers' tier.url",
             store::redacted(url)
         );
         let heads = image.all_partitions().map(|(key, it)| (key, it.tier));

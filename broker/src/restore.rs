@@ -153,13 +153,11 @@ pub enum Progress {
 }
 
 /// Creates the data directory of a new cluster's first broker from an old cluster's objects in a
-/// bucket. Must run
-/// within a Tokio runtime.
+/// bucket. Must run within a Tokio runtime.
 ///
 /// # Errors
 /// If store requests fail, the bucket has nothing to restore or the cluster is ambiguous, or the
-/// directory is not
-/// empty. Objects missing from the bucket are not an error: the report lists them.
+/// directory is not empty. Objects missing from the bucket are not an error: the report lists them.
 // Boxed, so that the future is not compiled again in each calling program.
 pub fn restore(options: RestoreOptions) -> LocalBoxFuture<'static, anyhow::Result<RestoreReport>> {
     Box::pin(restore_into(options))

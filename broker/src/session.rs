@@ -7,7 +7,7 @@ use headwater_core::lease;
 use headwater_core::quorum::Status;
 
 /// A broker that has not reached the quorum for a session timeout may have lost all its
-/// leaderships. Its lease expires some time before the quorum gives its partitions to other
+/// leaderships. Its lease expires some time before the quorum moves its partitions to other
 /// brokers. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Session {

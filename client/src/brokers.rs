@@ -202,7 +202,8 @@ impl Brokers {
         Some((transport, is_reached))
     }
 
-    /// Connections to all brokers except the one behind [`any`](Brokers::bootstrap).
+    /// Returns connections to all brokers except the one that the [`bootstrap`](Brokers::bootstrap)
+    /// connection leads to.
     pub(crate) fn others(&self) -> Vec<Transport> {
         let known = self.inner.known.borrow().brokers.clone();
         known

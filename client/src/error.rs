@@ -81,7 +81,7 @@ pub enum Error {
     #[error(
         "{topic}/{partition}: offsets {start_offset} to {end_offset} (exclusive) are damaged {}; \
          seek past them, or choose to skip such ranges",
-        place(object.as_deref())
+        damage_location(object.as_deref())
     )]
     DataLoss {
         /// The topic name.
@@ -214,7 +214,7 @@ pub enum Error {
         message: String,
     },
     /// The broker's response violates the protocol.
-    #[error("the broker broke the protocol: {message}")]
+    #[error("the broker violated the protocol: {message}")]
     Protocol {
         /// A description of the violation.
         message: String,
@@ -244,7 +244,7 @@ pub struct BrokerError {
 }
 
 /// Describes the location of damaged records, for the error message.
-fn place(object: Option<&str>) -> String {
+fn damage_location(object: Option<&str>) -> String {
     match object {
         Some(object) => format!("in the tier, in object {object}"),
         None => "on the broker".to_owned(),

@@ -155,8 +155,8 @@ impl Cluster {
 }
 
 impl ClusterSpec {
-    /// Returns whether Topics in `namespace` may refer to this cluster, which is in the namespace
-    /// `own`.
+    /// Returns whether Topics in `namespace` may refer to this cluster, which is in
+    /// `cluster_namespace`.
     pub fn allows_topics_from(&self, namespace: &str, cluster_namespace: &str) -> bool {
         match self.topic_namespaces.as_slice() {
             [] => namespace == cluster_namespace,
@@ -297,8 +297,8 @@ pub enum ServiceType {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct TopicDefaults {
-    /// Number of partitions for a topic that a client creates without specifying one. Defaults to
-    /// 1.
+    /// Number of partitions for a topic that a client creates without specifying one. The default
+    /// is 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1, max = PARTITIONS_MAX))]
     pub partitions: Option<i32>,

@@ -98,7 +98,7 @@ impl Reason {
     }
 }
 
-/// The outcome of a reconciliation, from which the three conditions are derived.
+/// Readiness of a resource after a reconciliation. The three conditions are derived from it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Readiness {
     /// The actual state matches the spec.
@@ -123,7 +123,7 @@ pub enum Readiness {
 }
 
 impl Readiness {
-    /// Creates the outcome for an unexpected, possibly transient error.
+    /// Returns the readiness to report for an unexpected, possibly transient error.
     pub fn error(error: &impl std::fmt::Display) -> Readiness {
         Readiness::Reconciling {
             reason: Reason::Error,

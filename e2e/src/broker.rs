@@ -54,7 +54,7 @@ impl Broker {
 
     /// Starts a broker and waits until it serves.
     pub fn start_with(options: BrokerOptions) -> Broker {
-        let scratch = tempfile::tempdir().expect("a temporary folder");
+        let scratch = tempfile::tempdir().expect("a temporary directory");
         let data_dir = options
             .data_dir
             .clone()

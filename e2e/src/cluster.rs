@@ -11,7 +11,7 @@ const SECRET: &str = "5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e5e
 /// Starts one broker per set of options. The first forms the cluster and the others join it. The
 /// returned directory holds the shared secret, which brokers also read on restart.
 pub fn start_cluster(brokers: impl IntoIterator<Item = BrokerOptions>) -> (Vec<Broker>, TempDir) {
-    let directory = tempfile::tempdir().expect("a temporary folder");
+    let directory = tempfile::tempdir().expect("a temporary directory");
     let secret_file = directory.path().join("secret");
     std::fs::write(&secret_file, SECRET).expect("the secret can be written");
     let mut first = None;

@@ -63,7 +63,7 @@ impl History {
                 .unwrap_or(0);
             if record.offset != expected {
                 violations.push(format!(
-                    "{position:?} was read where offset {expected} was due"
+                    "{position:?} was read where offset {expected} was expected"
                 ));
             }
             let Some(value) = &record.value else {
@@ -161,7 +161,7 @@ mod tests {
 
     #[test]
     fn a_gap_is_detected() {
-        check(&[], &[(0, "a"), (2, "b")], &["was due"]);
+        check(&[], &[(0, "a"), (2, "b")], &["was expected"]);
     }
 
     #[test]

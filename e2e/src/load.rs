@@ -81,7 +81,7 @@ async fn send(
         let record = ProducerRecord::new(topic.clone(), value.clone()).partition(partition);
         match producer.send(record).await {
             Ok(delivery) => waiting.push_back((value, delivery)),
-            Err(error) => panic!("a record was refused: {error}"),
+            Err(error) => panic!("a record was rejected: {error}"),
         }
         if !pause.is_zero() {
             tokio::time::sleep(pause).await;

@@ -27,7 +27,7 @@ impl Postgres {
     /// Starts a server with the empty database `postgres`. Settings are `key=value`.
     pub fn start(settings: &[&str]) -> Postgres {
         let programs = programs();
-        let directory = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary directory");
         let user = rustix::process::geteuid().is_root().then(|| {
             let (user, group) = (id("-u"), id("-g"));
             chown(directory.path(), Some(user), Some(group))
@@ -50,7 +50,7 @@ impl Postgres {
             .expect("initdb runs");
         assert!(created.status.success(), "{created:?}");
 
-        let log = File::create(directory.path().join("server.log")).expect("the folder is new");
+        let log = File::create(directory.path().join("server.log")).expect("the directory is new");
         let mut server = run_as(user, &programs.join("postgres"));
         server
             .arg("-D")
@@ -110,7 +110,7 @@ impl Drop for Postgres {
 fn programs() -> PathBuf {
     std::fs::read_dir("/usr/lib/postgresql")
         .expect("PostgreSQL is missing: install it with `apt-get install postgresql`")
-        .map(|version| version.expect("a folder can be read").path())
+        .map(|version| version.expect("a directory can be read").path())
         .max()
         .expect("a version is installed")
         .join("bin")

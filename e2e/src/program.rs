@@ -39,7 +39,7 @@ pub fn dist_directory() -> PathBuf {
 }
 
 fn target_of(profile: &Path) -> PathBuf {
-    let directory = profile.parent().expect("a profile is inside of a folder");
+    let directory = profile.parent().expect("a profile is inside a directory");
     match std::env::var_os("CARGO_BUILD_TARGET") {
         Some(triple) if directory.ends_with(&triple) => directory.join(".."),
         _ => directory.to_owned(),
@@ -57,7 +57,7 @@ static PROGRAMS_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
     let program = std::env::current_exe().expect("this program has a path");
     let mut directory = program
         .parent()
-        .expect("a program is in a folder")
+        .expect("a program is in a directory")
         .to_owned();
     if directory.ends_with("deps") {
         directory.pop();
@@ -99,7 +99,7 @@ static PROGRAMS_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
 
 /// Runs `headwater` to completion against a broker, with an empty configuration.
 pub fn headwater(endpoint: &str, arguments: &[&str]) -> Output {
-    let empty_home = tempfile::tempdir().expect("a temporary folder");
+    let empty_home = tempfile::tempdir().expect("a temporary directory");
     let endpoint = ["--endpoint", endpoint];
     headwater_with_home(empty_home.path(), &[&endpoint, arguments].concat())
 }

@@ -12,7 +12,7 @@ impl SmallDisk {
 
     /// Mounts the file system. Requires root; see [`crate::require_root`].
     pub fn mount() -> SmallDisk {
-        let directory = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary directory");
         let mut mount = Command::new("mount");
         mount
             .args(["-t", "tmpfs", "-o", "size=64m", "headwater-e2e"])

@@ -61,9 +61,9 @@ impl Versitygw {
 
     /// Starts a server from the given executable.
     pub fn run(program: &Path) -> Versitygw {
-        let directory = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary directory");
         for name in ["accounts", "data", "data/tier"] {
-            std::fs::create_dir(directory.path().join(name)).expect("a folder can be made");
+            std::fs::create_dir(directory.path().join(name)).expect("a directory can be created");
         }
         let (port, root) = (free_port(), Account::new("root"));
         let process = spawn(program, port, &root, directory.path());

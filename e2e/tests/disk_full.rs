@@ -187,7 +187,7 @@ async fn fill(client: &Client, batches_max: u32) -> u32 {
         match append(client, "filler", 0, filling.clone()).await {
             Ok(_) => {}
             Err(reason) if reason == FULL => return batches,
-            Err(reason) => panic!("refused for {reason}"),
+            Err(reason) => panic!("rejected with {reason}"),
         }
     }
     panic!("{batches_max} batches did not fill the disk");

@@ -60,8 +60,8 @@ fn log_level(text: &str) -> Result<String, String> {
         Ok(text.to_owned())
     } else {
         Err(
-            "write error, warn, info, debug or trace, or a list such as \
-                      info,headwater_operator=debug"
+            "expected error, warn, info, debug or trace, or a list such as \
+             info,headwater_operator=debug"
                 .to_owned(),
         )
     }

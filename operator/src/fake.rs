@@ -28,7 +28,7 @@ impl Log {
     pub(crate) fn writes(&self) -> Vec<RecordedRequest> {
         let requests = self.0.lock().unwrap().clone();
         let is_write =
-            |requests: &RecordedRequest| requests.0 != "GET" && !requests.1.contains("/events");
+            |request: &RecordedRequest| request.0 != "GET" && !request.1.contains("/events");
         requests.into_iter().filter(is_write).collect()
     }
 

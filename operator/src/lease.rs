@@ -82,7 +82,7 @@ enum Step {
     Take { transition: bool },
 }
 
-/// Decides on a Lease that has not changed for `unchanged`.
+/// Returns the action to take on a Lease that has not changed for `unchanged`.
 fn next_step(spec: &LeaseSpec, identity: &str, unchanged: Duration) -> Step {
     match spec.holder_identity.as_deref() {
         Some(holder) if holder == identity => Step::Take { transition: false },

@@ -151,7 +151,7 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
     let watches: Vec<_> = namespaces
         .map(|namespace| triggers.watch(namespace))
         .collect();
-    let following = triggers.run(context.directory.changes());
+    let trigger_loop = triggers.run(context.directory.changes());
     let clusters = watches
         .into_iter()
         .map(|watch| cluster::run(context.clone(), watch, stopped.clone()));
@@ -159,7 +159,7 @@ async fn run_controllers(context: Arc<Context>, stopped: watch::Receiver<bool>) 
     let topics = topic::run(context.clone(), woken_topics, stopped.clone());
     let background_tasks = async {
         tokio::select! {
-            _ = join(following, finalizers::release_not_operated(&context)) => {}
+            _ = join(trigger_loop, finalizers::release_not_operated(&context)) => {}
             () = wait_for_stop(stopped) => {}
         }
     };

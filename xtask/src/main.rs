@@ -121,7 +121,7 @@ fn compare(arguments: &[String]) -> Result<()> {
     let executable = std::env::current_exe()?;
     let target = executable.ancestors().nth(2);
     let built = target
-        .context("cargo puts programs two folders deep")?
+        .context("cargo puts programs two directories deep")?
         .join("release");
     let status = Command::new(built.join("headwater-compare"))
         .arg("--floors")

@@ -82,7 +82,7 @@ uuid_id! {
     StorageId
 }
 uuid_id! {
-    /// Identifies a period of a broker's life. Generated before each registration and once a
+    /// Identifies one period of a broker's uptime. Generated before each registration and once a
     /// minute.
     IncarnationId
 }

@@ -143,8 +143,8 @@ pub const QUORUM_HEARTBEAT_MS: u64 = 200;
 pub const QUORUM_ELECTION_TIMEOUT_MS_MIN: u64 = 1_000;
 /// Maximum election timeout. Timeouts are randomized so that two brokers rarely campaign at once.
 pub const QUORUM_ELECTION_TIMEOUT_MS_MAX: u64 = 2_000;
-/// A broker that the quorum's leader has not heard from for this long is fenced and loses its
-/// leaderships. Longer than any election timeout, so that a new leader hears from all live brokers
+/// A broker that sends nothing to the quorum's leader for this long is fenced and loses its
+/// leaderships. Longer than any election timeout, so that all live brokers can reach a new leader
 /// first.
 pub const QUORUM_SESSION_MS: u64 = 3_000;
 /// A voter that has not responded for this long is replaced by a learner, if one has caught up.

@@ -45,12 +45,12 @@ pub enum Retryability {
 }
 
 macro_rules! reasons {
-    ($($reason:ident $name:literal $fault:ident $again:expr, $means:literal, $remedy:literal;)*) => {
+    ($($reason:ident $name:literal $class:ident $retryability:expr, $description:literal, $remedy:literal;)*) => {
         /// The reason a request was rejected. Reasons never change their meaning; new ones may be
         /// added.
         #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
         pub enum Reason {
-            $(#[doc = $means] $reason,)*
+            $(#[doc = $description] $reason,)*
         }
 
         impl Reason {
@@ -58,7 +58,7 @@ macro_rules! reasons {
             pub const ALL: &[Reason] = &[$(Reason::$reason),*];
 
             /// Looks up a reason by name, if this version knows it.
-            pub fn of_name(name: &str) -> Option<Reason> {
+            pub fn from_name(name: &str) -> Option<Reason> {
                 Reason::ALL.iter().copied().find(|reason| reason.name() == name)
             }
 
@@ -67,19 +67,18 @@ macro_rules! reasons {
                 match self { $(Reason::$reason => $name,)* }
             }
 
-            /// Returns the error class.
-            pub fn fault(self) -> ErrorClass {
-                match self { $(Reason::$reason => ErrorClass::$fault,)* }
+            pub fn class(self) -> ErrorClass {
+                match self { $(Reason::$reason => ErrorClass::$class,)* }
             }
 
             /// Whether the same request may succeed later.
-            pub fn again(self) -> Retryability {
-                match self { $(Reason::$reason => $again,)* }
+            pub fn retryability(self) -> Retryability {
+                match self { $(Reason::$reason => $retryability,)* }
             }
 
             /// Returns the description for the documentation.
-            pub fn means(self) -> &'static str {
-                match self { $(Reason::$reason => $means,)* }
+            pub fn description(self) -> &'static str {
+                match self { $(Reason::$reason => $description,)* }
             }
 
             /// Returns the remedy, or an empty string if the error's details suffice.
@@ -126,13 +125,13 @@ reasons! {
     PartitionNotFound "PARTITION_NOT_FOUND" NotFound No,
         "the topic has fewer partitions", "";
     PartitionOffline "PARTITION_OFFLINE" Unavailable Soon,
-        "the partition's log could not be opened; GetHealth says why", "";
+        "the partition's log could not be opened; GetHealth reports the cause", "";
     NotLeader "NOT_LEADER" Unavailable Soon,
         "another broker leads the partition; see `leader` and `leader_address`", "";
     OffsetMismatch "OFFSET_MISMATCH" Conflict No,
         "`expected_offset` is not the next offset; `actual_offset` is", "";
     OrderBroken "ORDER_BROKEN" Conflict After("in a higher window"),
-        "an earlier batch of the same window was refused",
+        "an earlier batch of the same window was rejected",
         "resolve the first failure, then continue in a higher window";
     Fenced "FENCED" Precondition No,
         "a newer epoch of the same producer has written", "";
@@ -163,7 +162,7 @@ reasons! {
     LimitExceeded "LIMIT_EXCEEDED" Limit No,
         "a cluster limit is reached; the message names it", "";
     NotEnoughBrokers "NOT_ENOUGH_BROKERS" Precondition No,
-        "the topic asks for more replicas than there are brokers", "";
+        "the topic requests more replicas than there are brokers", "";
     LastCopy "LAST_COPY" Precondition No,
         "a broker that is down has the last complete copy of a partition", "";
     StorageFull "STORAGE_FULL" Limit Later,
@@ -266,7 +265,7 @@ reasons! {
 impl Reason {
     /// Returns the suggested retry delay, if a plain retry may succeed.
     pub fn retry_after(self) -> Option<Duration> {
-        match self.again() {
+        match self.retryability() {
             Soon => Some(Duration::from_millis(100)),
             Later => Some(Duration::from_secs(5)),
             No | After(_) => None,

@@ -24,7 +24,7 @@ pub(crate) fn partition_dir(key: PartitionKey) -> PathBuf {
     PathBuf::from(format!("topics/{}/{}", key.topic, key.index))
 }
 
-/// `<offset, 20 digits>.<extension>` in the partition's directory.
+/// Returns the path `<offset, 20 digits>.<extension>` in the partition's directory.
 pub(crate) fn offset_path(key: PartitionKey, offset: Offset, extension: &str) -> PathBuf {
     named_path(key, &offset_name(offset, extension))
 }

@@ -22,7 +22,7 @@ use uuid::Uuid;
 const MARKS_DIR: &str = "marks";
 
 /// Marker file that exists from a startup that finds the marks directory missing until the next
-/// `settle`.
+/// `clear_unreadable`.
 const LOST_FILE: &str = "marks.lost";
 
 fn shard_path(shard: usize) -> PathBuf {
@@ -69,7 +69,7 @@ pub struct MarkStore {
     shards: Vec<Mutex<Shard>>,
     /// Generation of the last mark written.
     generation: AtomicU64,
-    /// Damage found at open, kept until `settle`.
+    /// Damage found at open, kept until `clear_unreadable`.
     unreadable: Mutex<MarkDamage>,
     failed: AtomicBool,
 }
@@ -103,13 +103,13 @@ impl MarkStore {
     }
 
     /// Returns whether the marks directory was missing although topics exist. Stays true until
-    /// `settle`.
+    /// `clear_unreadable`.
     pub fn is_missing(&self) -> bool {
         self.lock_unreadable().is_missing
     }
 
     pub fn get(&self, key: PartitionKey) -> MarkState {
-        // Do not nest these locks: `settle` takes them in the opposite order.
+        // Do not nest these locks: `clear_unreadable` takes them in the opposite order.
         let synced_end = self.lock(self.shard_of(key)).get(key);
         let any_unreadable = !self.lock_unreadable().is_empty();
         match synced_end {

@@ -111,7 +111,7 @@ mod tests {
                 assert_eq!(
                     truncated,
                     (at >= copy_bytes).then_some(original),
-                    "cut at {at}"
+                    "truncated at {at}"
                 );
             }
         }

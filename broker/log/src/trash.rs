@@ -398,7 +398,7 @@ mod tests {
     /// Checks the invariants after a completed startup, whenever power was lost before.
     fn check(disk: &SimDisk, context: &str) {
         let kept = files_below(disk, &topic_dir(KEPT));
-        assert_eq!(kept, 6, "{context}: the kept topic is whole");
+        assert_eq!(kept, 6, "{context}: the kept topic is intact");
         assert!(!disk.exists(&topic_dir(DELETED)).unwrap(), "{context}");
         assert!(!disk.exists(&deleted_dir(DELETED)).unwrap(), "{context}");
         assert!(!disk.exists(&topic_dir(UNKNOWN)).unwrap(), "{context}");
@@ -483,7 +483,7 @@ mod tests {
             let crashed = disk.crash(Survival::Seeded(seed));
             assert!(
                 !crashed.exists(&topic_dir(DELETED)).unwrap(),
-                "seed {seed}: renamed for good"
+                "seed {seed}: the rename is durable"
             );
         }
         assert_eq!(finish(&mut trash, 100).0, [DELETED]);
@@ -491,7 +491,7 @@ mod tests {
             let crashed = disk.crash(Survival::Seeded(seed));
             assert!(
                 !crashed.exists(&deleted_dir(DELETED)).unwrap(),
-                "seed {seed}: gone for good"
+                "seed {seed}: the removal is durable"
             );
         }
         trash.delete(DELETED).unwrap();
@@ -526,7 +526,7 @@ mod tests {
                 assert_eq!(
                     of_topic.count(),
                     3,
-                    "{context}: the other partition is whole"
+                    "{context}: the other partition is intact"
                 );
                 assert_eq!(env.marks.get(key(KEPT, 1)), MarkState::Absent, "{context}");
             }
@@ -548,7 +548,7 @@ mod tests {
         let disk = setup();
         let (mut trash, _) = Trash::open(env(&disk), |_| TopicDisposition::Keep).unwrap();
         trash.delete_replica(key(KEPT, 1)).unwrap();
-        disk.put(&topic_dir(KEPT).join("1/b.log"), b"anew");
+        disk.put(&topic_dir(KEPT).join("1/b.log"), b"again");
         trash.delete_replica(key(KEPT, 1)).unwrap();
         trash.delete_replica(key(KEPT, 0)).unwrap();
         finish(&mut trash, 2);
@@ -601,7 +601,7 @@ mod tests {
         assert_eq!(
             disk.list(Path::new(TOPICS_DIR)).unwrap().len(),
             3,
-            "moved for good"
+            "the move is durable"
         );
         let quarantined = quarantined(&disk).unwrap();
         assert_eq!(quarantined, [upper.as_str(), "note", "note.2", "x.deleted"]);

@@ -123,13 +123,11 @@ impl Settings {
     }
 
     /// Returns the settings for an embedded broker: the defaults, overridden by `values`. Reads
-    /// neither
-    /// a file nor environment variables.
+    /// neither a file nor environment variables.
     ///
     /// # Errors
     /// As for [`RawConfig::read`] and [`Settings::parse`], or if the machine's memory size cannot
-    /// be
-    /// determined.
+    /// be determined.
     pub fn embedded(values: &[(&str, &str)]) -> Result<Settings, ConfigError> {
         let owned = |(key, text): &(&str, &str)| {
             (

@@ -163,14 +163,14 @@ impl Broker {
             let present = topic.partitions.len();
             let added = (count as usize).saturating_sub(present);
             if added == 0 {
-                let message = format!("the topic already has {present} partitions; give more");
+                let message = format!("the topic already has {present} partitions; the new count must be higher");
                 return Err(BrokerError::invalid("count", message));
             }
             if assignments
                 .as_ref()
                 .is_some_and(|lists| lists.len() != added)
             {
-                let message = format!("give one for each of the {added} new partitions");
+                let message = format!("specify one assignment for each of the {added} new partitions");
                 return Err(BrokerError::invalid("assignments", message));
             }
             self.check_partition_limit(added)?;

@@ -92,7 +92,7 @@ impl Broker {
             summary: VerifySummary::default(),
         };
         tokio::select! {
-            verified = verifier.run(&targets) => Ok(verified),
+            summary = verifier.run(&targets) => Ok(summary),
             never = counting => never,
         }
     }

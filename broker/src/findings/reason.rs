@@ -3,11 +3,11 @@
 use super::Severity;
 
 macro_rules! findings {
-    ($($reason:ident $name:literal $severity:ident, $means:literal, $remedy:literal;)*) => {
+    ($($reason:ident $name:literal $severity:ident, $description:literal, $remedy:literal;)*) => {
         /// The kind of a finding. Names never change their meaning; new ones may be added.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum FindingReason {
-            $(#[doc = $means] $reason,)*
+            $(#[doc = $description] $reason,)*
         }
 
         impl FindingReason {
@@ -25,8 +25,8 @@ macro_rules! findings {
             }
 
             /// The description in the documentation.
-            pub fn means(self) -> &'static str {
-                match self { $(FindingReason::$reason => $means,)* }
+            pub fn description(self) -> &'static str {
+                match self { $(FindingReason::$reason => $description,)* }
             }
 
             /// The default remedy.
@@ -207,8 +207,8 @@ mod tests {
                 "" => "nothing",
                 remedy => remedy,
             };
-            let (name, severity, means) = (reason.name(), reason.severity(), reason.means());
-            format!("| `{name}` | {severity:?} | {means} | {remedy} |\n")
+            let (name, severity, description) = (reason.name(), reason.severity(), reason.description());
+            format!("| `{name}` | {severity:?} | {description} | {remedy} |\n")
         };
         let rows: String = FindingReason::ALL.iter().map(row).collect();
         assert_table(

@@ -194,7 +194,6 @@ struct ActiveCoordinator {
     pending_replies: HashMap<Ticket, oneshot::Sender<Result<Response, Rejection>>>,
     next_ticket: u64,
     append_outcomes: mpsc::UnboundedSender<StreamReply>,
-    /// Number of appends in flight.
     appends_in_flight: usize,
     memory: GroupAccount,
     last_memory_warning: Option<Instant>,

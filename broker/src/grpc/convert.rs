@@ -80,7 +80,7 @@ pub(super) fn position(position: Option<v1::Position>) -> Result<Position, Broke
             Ok(count) => Ok(Position::Last(count)),
             Err(_) => invalid(format!("last_n is {count}, it must not be negative")),
         },
-        None => invalid("give one of offset, timestamp_ms, bound and last_n".to_owned()),
+        None => invalid("specify one of offset, timestamp_ms, bound and last_n".to_owned()),
     }
 }
 

@@ -174,7 +174,7 @@ impl GroupService for Service {
             Some(v1::reset_offsets_request::To::Position(position)) => {
                 ResetTo::Position(convert::position(Some(position))?)
             }
-            None => return Err(BrokerError::invalid("to", "give either position or shift").into()),
+            None => return Err(BrokerError::invalid("to", "specify either position or shift").into()),
         };
         let (broker, requested) = (&self.broker, &request.partitions);
         let partitions = if requested.is_empty() {

@@ -288,7 +288,7 @@ impl BrokerService for InternalService {
         if request.members.is_empty() {
             return Err(rejected(
                 Reason::InvalidField,
-                "members: give at least one address",
+                "members: specify at least one address",
             ));
         }
         let join = |_| Admission::Join(request.members);
@@ -310,7 +310,8 @@ impl BrokerService for InternalService {
 }
 
 impl InternalService {
-    /// Tells startup to form or join a cluster, and waits until the data directory belongs to it.
+    /// Requests that startup form or join a cluster, and waits until the data directory belongs to
+    /// it.
     async fn admit(
         &self,
         cluster_id: &str,

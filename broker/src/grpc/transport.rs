@@ -92,7 +92,7 @@ impl Connected for Connection {
     }
 }
 
-/// Measures call latency, and ties a response's [`HeldMemory`] memory to the lifetime of its bytes.
+/// Measures call latency, and ties a response's [`HeldMemory`] to the lifetime of its bytes.
 #[derive(Clone)]
 pub(super) struct ResponseLayer {
     pub(super) metrics: Metrics,

@@ -165,7 +165,7 @@ fn count(field: &str, number: i32) -> Result<Option<u32>, BrokerError> {
         1.. => Ok(Some(number as u32)),
         _ => {
             let message =
-                format!("{number} is not positive; give at least 1, or -1 for the default");
+                format!("{number} is not positive; specify at least 1, or -1 for the default");
             Err(BrokerError::invalid(field, message))
         }
     }

@@ -129,7 +129,7 @@ async fn alter(
     let resource = ConfigResource::parse(caller, alteration.resource_type, alteration.name)?;
     let remedy = match resource {
         ConfigResource::Topic if alteration.name.is_empty() => {
-            return Err(BrokerError::invalid("resource_name", "give a topic"));
+            return Err(BrokerError::invalid("resource_name", "specify a topic"));
         }
         ConfigResource::Topic => {
             return alter_topic(caller, alteration.name, &changes, validate_only).await;
@@ -196,11 +196,11 @@ impl<'a> Alteration<'a> {
             let operation = match (operation, value) {
                 _ if !named.insert(key) => return invalid("is repeated; name each key once"),
                 (DELETE, _) => Operation::Delete,
-                (_, None) => return invalid("is null; give a value"),
+                (_, None) => return invalid("is null; specify a value"),
                 (SET, Some(value)) => Operation::Set(value),
                 (APPEND, Some(items)) => Operation::Append(items),
                 (SUBTRACT, Some(items)) => Operation::Subtract(items),
-                _ => return invalid("has an unknown operation; give 0 to 3"),
+                _ => return invalid("has an unknown operation; specify 0 to 3"),
             };
             changes.push((key, operation));
         }

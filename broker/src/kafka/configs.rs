@@ -47,7 +47,7 @@ impl ConfigResource {
             (BROKER, "") => Ok(ConfigResource::ClusterDefault),
             (BROKER, _) => check_broker(caller, name).map(|()| ConfigResource::Broker),
             (LOGGER, _) => check_broker(caller, name).map(|()| ConfigResource::Logger),
-            (_, "") => Err(BrokerError::invalid("resource_name", "give a name")),
+            (_, "") => Err(BrokerError::invalid("resource_name", "specify a name")),
             _ => Ok(ConfigResource::Unconfigurable),
         }
     }
@@ -57,7 +57,7 @@ fn check_type(resource_type: i8) -> Result<(), BrokerError> {
     if [TOPIC, BROKER, LOGGER, CLIENT_METRICS, GROUP].contains(&resource_type) {
         return Ok(());
     }
-    let message = format!("{resource_type} is unknown; give 2 for a topic or 4 for a broker");
+    let message = format!("{resource_type} is unknown; specify 2 for a topic or 4 for a broker");
     Err(BrokerError::invalid("resource_type", message))
 }
 

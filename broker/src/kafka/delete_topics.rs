@@ -47,7 +47,7 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
     for entry in &entries {
         let (mut name, mut topic_id) = entry.clone();
         let result = if name.is_some() != topic_id.is_nil() {
-            Err(invalid("give either a name or a topic id"))
+            Err(invalid("specify either a name or a topic id"))
         } else if !handled.insert(entry) {
             continue;
         } else if repeated.contains(entry) {
@@ -62,7 +62,7 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
                     name.get_or_insert_with(|| names::to_kafka(caller, &topic.name).into());
                     topic_id = topic.id.0;
                     if is_duplicate {
-                        Err(invalid("the topic appears by name and by id; give one"))
+                        Err(invalid("the topic appears by name and by id; specify only one"))
                     } else {
                         delete_one(caller, topic, entry).await
                     }

@@ -65,7 +65,7 @@ async fn results(
         PREFERRED => ElectionKind::Preferred,
         UNCLEAN => ElectionKind::Unclean,
         other => {
-            let message = format!("election_type is {other}; give 0 (preferred) or 1 (unclean)");
+            let message = format!("election_type is {other}; specify 0 (preferred) or 1 (unclean)");
             return Err(failure(ErrorCode::InvalidRequest, message));
         }
     };

@@ -321,7 +321,7 @@ pub(super) fn cluster(
         )),
         other => Some(failure(
             ErrorCode::UnsupportedEndpointType,
-            format!("endpoint_type is {other}; give 1 for brokers"),
+            format!("endpoint_type is {other}; specify 1 for brokers"),
         )),
     };
     if let Some((error_code, error_message)) = failure {

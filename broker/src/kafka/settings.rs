@@ -23,7 +23,7 @@ pub(super) fn parse<'a>(
 ) -> Result<TopicConfig, BrokerError> {
     let mut values = BTreeMap::new();
     for (name, value) in configs {
-        let value = value.ok_or_else(|| rejected(name, "is null; give a value"))?;
+        let value = value.ok_or_else(|| rejected(name, "is null; specify a value"))?;
         values.insert(name, Operation::Set(value));
     }
     apply(caller, None, &Vec::from_iter(values))

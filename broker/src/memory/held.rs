@@ -17,7 +17,7 @@ pub struct HeldMemory(Arc<Mutex<Messages>>);
 #[derive(Default)]
 struct Messages {
     memory: Vec<Arc<ResponseMemory>>,
-    /// Whether any of their bytes were handed to the transport. If so, all have been by the time
+    /// Whether any of their bytes were passed to the transport. If so, all have been by the time
     /// the next message arrives.
     is_sent: bool,
 }
@@ -32,8 +32,8 @@ impl HeldMemory {
         messages.memory.push(Arc::new(memory));
     }
 
-    /// Drops these references once all bytes are handed over, which then hold the memory
-    /// themselves.
+    /// Drops these references once all bytes have been passed to the transport. The bytes then hold
+    /// the memory themselves.
     pub fn release(&self) {
         *self.0.lock() = Messages::default();
     }

@@ -29,7 +29,7 @@ pub(super) enum Backend {
     Quorum(Box<Member>),
 }
 
-/// Everything that a single broker needs to found a quorum when another broker joins.
+/// Everything that a single broker needs to bootstrap a quorum when another broker joins.
 pub(super) struct QuorumBootstrap {
     pub(super) disk: Arc<dyn Disk>,
     /// This broker's registration. It is proposed again, because below feature level 3 clusters

@@ -94,7 +94,7 @@ pub(crate) enum InitialBackend {
     Quorum(Box<Quorum>),
 }
 
-/// Everything that a broker needs to join or found a quorum.
+/// Everything that a broker needs to join or bootstrap a quorum.
 pub(crate) struct Membership {
     /// This broker's registration.
     pub(crate) registration: RegisterBroker,

@@ -63,8 +63,8 @@ impl PendingCommands {
             .insert(Ticket(self.next_ticket), pending_command);
     }
 
-    /// Returns the commands to propose next. A command whose caller is gone is dropped unless it
-    /// may be in a log: a dead process's registration would displace its successor.
+    /// Returns the commands to propose next. A command whose caller has cancelled is dropped unless
+    /// it may be in a log: a dead process's registration would displace its successor.
     pub(super) fn proposals(&mut self) -> Vec<Input> {
         self.commands.retain(|_, pending_command| {
             pending_command.state != State::Idle || !pending_command.reply.is_closed()

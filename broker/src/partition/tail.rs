@@ -13,7 +13,6 @@ use crate::limits::{KIB, TAIL_CACHE_BYTES};
 /// The cache key of a read. Reads with equal keys return the same bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct TailRead {
-    /// The id of the partition's publisher.
     pub(super) publisher_id: u64,
     /// The view's generation. After a truncation, the same offsets may hold other records.
     pub(super) generation: u64,

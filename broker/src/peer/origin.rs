@@ -31,7 +31,7 @@ impl Origin {
         match Uuid::try_parse_ascii(cluster.as_bytes()) {
             Ok(cluster) => Ok(Origin::Broker(ClusterId(cluster))),
             Err(_) => {
-                let message = format!("{CLUSTER_HEADER}: give the cluster's UUID");
+                let message = format!("{CLUSTER_HEADER}: specify the cluster's UUID");
                 Err(rejected(Reason::InvalidField, message))
             }
         }

@@ -14,7 +14,7 @@ use crate::error::BrokerError;
 const DOMAIN: &str = "headwater.dev";
 
 fn code(reason: Reason) -> Code {
-    match reason.fault() {
+    match reason.class() {
         ErrorClass::Invalid => Code::InvalidArgument,
         ErrorClass::Unauthenticated => Code::Unauthenticated,
         ErrorClass::Denied => Code::PermissionDenied,
@@ -114,13 +114,13 @@ mod tests {
     #[test]
     fn the_documentation_lists_every_reason() {
         let row = |reason: &Reason| {
-            let retry = match reason.again() {
+            let retry = match reason.retryability() {
                 Retryability::No => "no",
                 Retryability::Soon => "yes",
                 Retryability::Later => "after freeing capacity",
                 Retryability::After(condition) => condition,
             };
-            let (name, means) = (reason.name(), reason.means());
+            let (name, description) = (reason.name(), reason.description());
             // Format the code as in the gRPC documentation.
             let code = format!("{:?}", code(*reason));
             let words = code.char_indices().map(|(at, c)| match c {
@@ -128,7 +128,7 @@ mod tests {
                 c => c.to_ascii_uppercase().to_string(),
             });
             format!(
-                "| `{name}` | {} | {means} | {retry} |\n",
+                "| `{name}` | {} | {description} | {retry} |\n",
                 words.collect::<String>()
             )
         };

@@ -97,7 +97,7 @@ pub(super) async fn discover_peers(
     }
 }
 
-/// Sends the join request to each address in turn. Returns `None` if no broker can handle it yet.
+/// Sends the join request to each address in order. Returns `None` if no broker can handle it yet.
 async fn request_join(
     addresses: impl IntoIterator<Item = &String>,
     peers: &Peers,

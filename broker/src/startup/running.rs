@@ -65,7 +65,7 @@ impl Process {
         }
     }
 
-    /// Completes when the broker is told to stop.
+    /// Completes when the broker's shutdown is requested.
     pub(super) fn stopping(&self) -> impl Future<Output = ()> + Send + use<> {
         wait_until_true(&self.stopped)
     }

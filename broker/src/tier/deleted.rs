@@ -114,7 +114,7 @@ mod tests {
         assert_eq!(plan(&mut deleted, 1_020, false), Some(id(1)));
         assert!(
             !deleted.record_result(id(1), Some(1), 1_020),
-            "one came late"
+            "an object was written late"
         );
         assert_eq!(plan(&mut deleted, 1_020, false), Some(id(1)));
         assert!(!deleted.record_result(id(1), Some(0), 1_030));
@@ -129,7 +129,7 @@ mod tests {
             assert_eq!(plan(&mut deleted, now_ms, true), Some(id(1)));
             assert!(
                 !deleted.record_result(id(1), Some(0), now_ms),
-                "it may still come"
+                "a write may still complete"
             );
         }
         assert_eq!(plan(&mut deleted, 5_999, false), None);

@@ -283,8 +283,8 @@ impl Driver {
                 let jitter_ms = rand::rng().random_range(0..=interval_ms / 4);
                 slot.poll_at_ms = now.monotonic_ms + interval_ms - jitter_ms;
                 slot.revision = topic.revision;
-                // During a backoff, planning only updates the backlog. Stay touched, to plan again
-                // as soon as it ends.
+                // During a backoff, planning only updates the backlog. Stay dirty, to plan again as
+                // soon as it ends.
                 slot.is_dirty = slot.is_backing_off(now.monotonic_ms);
                 due.push(handle);
             }

@@ -65,8 +65,8 @@ pub struct BrokerTier {
 
 impl BrokerTier {
     /// Opens the store and probes its capabilities. A cluster that has data starts even if the
-    /// probe fails: local data
-    /// stays readable and writable, and segments stay on disk until the store accepts them.
+    /// probe fails: local data stays readable and writable, and segments stay on disk until the
+    /// store accepts them.
     ///
     /// # Errors
     /// If the cluster is new and the store is unusable until an operator changes it or `tier.url`.

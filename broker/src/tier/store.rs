@@ -85,12 +85,12 @@ impl Default for StoreOptions {
 }
 
 /// Returns the store that `url` (setting `tier.url`) names. It is opened lazily by the first
-/// request, within a
-/// runtime. If that fails, requests return the error until a later attempt succeeds.
+/// request, within a runtime. If that fails, requests return the error until a later attempt
+/// succeeds.
 ///
 /// With `credentials_dir` (setting `tier.credentials_dir`), credentials are read from the files
-/// there and reloaded
-/// when they change. Otherwise they come from the environment or the cloud's own providers.
+/// there and reloaded when they change. Otherwise they come from the environment or the cloud's own
+/// providers.
 ///
 /// # Errors
 /// If the URL is invalid.

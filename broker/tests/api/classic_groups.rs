@@ -206,7 +206,7 @@ async fn a_rebalance_does_not_wait_for_a_disconnected_client() {
     client.sync(&alone, Vec::new()).await;
     while client.heartbeat(&alone).await != Err(Reason::RebalanceInProgress) {}
     disconnected.abort();
-    // The coordinator needs a moment to notice that the other member is gone.
+    // The coordinator needs a moment to notice that the other member has disconnected.
     let mut leader = client.join(rejoin(&alone)).await;
     while leader.members.len() > 1 {
         client.sync(&leader, Vec::new()).await;

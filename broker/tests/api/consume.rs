@@ -365,12 +365,12 @@ async fn a_response_holds_its_memory_until_the_client_has_received_it() {
         .into_inner();
     // Longer than the interval at which the broker updates the gauge.
     tokio::time::sleep(Duration::from_secs(3)).await;
-    WAIT.until("it is held", async || {
+    WAIT.until("the memory is held", async || {
         harness.metric(FETCH_IN_FLIGHT).await as usize >= BATCH_BYTES
     })
     .await;
     assert_eq!(response.next().await.unwrap().unwrap().partitions.len(), 1);
-    WAIT.until("it is given back", async || {
+    WAIT.until("the memory is released", async || {
         harness.metric(FETCH_IN_FLIGHT).await == 0.0
     })
     .await;
@@ -390,7 +390,7 @@ async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget()
 
     // The message reserved 1 MiB, and now holds its decoded size.
     let first = slow_subscriber(&harness, "zeros").await;
-    WAIT.until("the first holds what it is sent", async || {
+    WAIT.until("the first response holds its decoded size", async || {
         let held = harness.metric(FETCH_IN_FLIGHT).await as usize;
         (BATCH_BYTES..BATCH_BYTES + MIB).contains(&held)
     })
@@ -420,7 +420,7 @@ async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget()
         .await
         .expect("the holder of the overdraft slot is disconnected");
     drop((first, third));
-    WAIT.until("all is given back", async || {
+    WAIT.until("all memory is released", async || {
         harness.metric(FETCH_IN_FLIGHT).await == 0.0
     })
     .await;

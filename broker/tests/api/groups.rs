@@ -417,7 +417,7 @@ async fn invalid_group_requests_are_rejected_with_the_reason() {
         (
             open("billing", &[]),
             "INVALID_FIELD",
-            "name topics, or give a pattern",
+            "specify topics or a pattern",
         ),
         (open("billing", &["or ders"]), "INVALID_NAME", "topics"),
         (

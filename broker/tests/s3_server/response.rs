@@ -38,7 +38,7 @@ impl From<S3Error> for HttpResponse {
         }
         let mut response = xml(&Error {
             code: rejected.0,
-            message: "as the test has ordered, or as S3 does it",
+            message: "injected by the test, or returned as S3 would",
         });
         *response.status_mut() = rejected.status();
         response

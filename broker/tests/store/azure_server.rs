@@ -140,7 +140,7 @@ impl State {
         let container_path = format!("/acme/{CONTAINER}");
         let key = path
             .strip_prefix(&container_path)
-            .expect("of this container");
+            .expect("the path is in this container");
         let key = key.trim_start_matches('/').to_owned();
         let found = self.blobs.get(&key).cloned();
         let is_directory = self.directories.iter().any(|all| all.contains(&key));

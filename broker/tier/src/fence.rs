@@ -46,9 +46,8 @@ impl FenceWatch {
     }
 
     /// Takes ownership of the objects from the previous process of the same broker. Other brokers
-    /// are unaffected.
-    /// No object that will be referenced may be written before this: the previous owner would treat
-    /// it as garbage.
+    /// are unaffected. No object that will be referenced may be written before this: the previous
+    /// owner would treat it as garbage.
     ///
     /// # Errors
     /// [`TierError::Superseded`] if a process with a higher epoch, or from a later history, already
@@ -77,8 +76,7 @@ impl FenceWatch {
     }
 
     /// Checks for the fence and for a newer owner, unless that was done recently. Call this before
-    /// committing a head or
-    /// deleting an object.
+    /// committing a head or deleting an object.
     ///
     /// # Panics
     /// If this process has not taken ownership.

@@ -20,15 +20,12 @@ use crate::tier::Tier;
 
 impl Tier {
     /// Reads whole batches, starting with the one that contains `from` and ending below `limit`.
-    /// Returns at most
-    /// `bytes_max` but at least one batch, or nothing at `limit`. Every batch is verified against
-    /// its CRC and context.
-    /// A read can span objects.
+    /// Returns at most `bytes_max` but at least one batch, or nothing at `limit`. Every batch is
+    /// verified against its CRC and context. A read can span objects.
     ///
     /// # Errors
     /// [`TierError::DataLoss`] if the object that contains `from` is missing, or truncated or
-    /// altered at that point.
-    /// [`TierError::NotInTier`] outside the manifest's range.
+    /// altered at that point. [`TierError::NotInTier`] outside the manifest's range.
     pub async fn read(
         &self,
         key: PartitionKey,

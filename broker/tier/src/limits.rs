@@ -84,8 +84,10 @@ pub const GRACE_MS_MIN: u64 = 60_000;
 /// ahead of its append time. A time lookup reads this much more data.
 pub const UNSET_AHEAD_MS_MAX: i64 = 60_000;
 
-/// Bytes that a time lookup reads at one position of such an object before it concludes that no maximum is unset.
+/// Bytes that a timestamp lookup reads at one position of an older release's object before it
+/// concludes that no batch there has an unset maximum timestamp.
 pub const UNSET_PROBE_BYTES: u64 = 2 * CHUNK_BYTES;
 
-/// Such probes per lookup, so that a lookup over many objects ends within its deadline.
+/// Maximum number of [`UNSET_PROBE_BYTES`] probes per lookup, so that a lookup over many objects
+/// ends within its deadline.
 pub const UNSET_PROBES_MAX: u32 = 16;

@@ -106,9 +106,8 @@ impl Ownership {
 
 impl Tier {
     /// Takes ownership of the cluster's objects from the same broker's previous process, which
-    /// stops within
-    /// [`FENCE_AGE_MS_MAX`](crate::limits::FENCE_AGE_MS_MAX). Other brokers are unaffected. Each
-    /// call takes a new number.
+    /// stops within [`FENCE_AGE_MS_MAX`](crate::limits::FENCE_AGE_MS_MAX). Other brokers are
+    /// unaffected. Each call takes a new number.
     ///
     /// # Errors
     /// [`TierError::Superseded`] if a process with a higher epoch, or from a later history, already
@@ -161,8 +160,7 @@ impl Tier {
     ///
     /// # Errors
     /// [`TierError::Superseded`] if one of them replaces this process, or if the last number that
-    /// it saw has been
-    /// deleted. Numbers are deleted in order, so that one is checked last.
+    /// it saw has been deleted. Numbers are deleted in order, so that one is checked last.
     pub(crate) async fn check_newer_owners(
         &self,
         mut ownership: Ownership,

@@ -57,7 +57,7 @@ impl Contexts {
             return Ok(Contexts::default());
         }
         yaml::parse(&text, |text| serde_yaml::from_str(text)).map_err(|error| {
-            file_error("understand", path, error).fix("correct the file, or remove it")
+            file_error("parse", path, error).fix("correct the file, or remove it")
         })
     }
 

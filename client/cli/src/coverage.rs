@@ -102,7 +102,8 @@ impl Coverage {
         let mut gaps = Vec::new();
         if self.stale {
             gaps.push(format!(
-                "! broker {by} gave this report without contact to the quorum; it may be out of date"
+                "! broker {by} made this report without contact to the quorum; it may be out of \
+                 date"
             ));
         }
         if self.single_broker {

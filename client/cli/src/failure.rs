@@ -199,7 +199,7 @@ fn remedy(error: &Error, reason: &str) -> Option<String> {
                                   Cluster in Kubernetes"
             .to_owned(),
         "INVALID_CONFIG" if error.to_string().contains("endpoint") => {
-            "give --endpoint HOST:PORT, for example --endpoint localhost:7650".to_owned()
+            "pass --endpoint HOST:PORT, for example --endpoint localhost:7650".to_owned()
         }
         _ => return None,
     };

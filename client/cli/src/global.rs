@@ -27,7 +27,7 @@ pub(crate) struct Global {
     /// Print more detail; twice adds the client's log
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     pub(crate) verbose: u8,
-    /// When to colour: auto (on a terminal, unless NO_COLOR is set), always or never
+    /// Colour mode: auto (on a terminal, unless NO_COLOR is set), always or never
     #[arg(
         long,
         global = true,

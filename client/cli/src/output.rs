@@ -13,7 +13,7 @@ use crate::failure::{Failure, Outcome};
 /// Output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum Format {
-    /// Columns for people.
+    /// Human-readable columns.
     #[default]
     Table,
     /// One JSON document; field names are the API's.

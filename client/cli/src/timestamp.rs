@@ -57,9 +57,9 @@ pub(crate) fn parse_timestamp(text: &str, now: Timestamp, zone: &TimeZone) -> Re
         })
 }
 
-/// Epoch seconds have had ten digits since 2001, and milliseconds thirteen. Eight digits are a
-/// date, such as `20130101`. Other lengths are almost certainly mistakes and are rejected, except
-/// for `0`.
+/// Parses a time given as digits. Epoch seconds have had ten digits since 2001, and milliseconds
+/// thirteen. Eight digits are a date, such as `20130101`. Other lengths are almost certainly
+/// mistakes and are rejected, except for `0`.
 fn from_digits(digits: &str, zone: &TimeZone) -> Result<i64, String> {
     let number = digits.parse::<i64>().ok();
     let day = || {

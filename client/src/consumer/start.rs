@@ -90,7 +90,8 @@ pub(super) async fn create_cursors(
     Ok(cursors.collect())
 }
 
-/// Log start offset and high watermark of partitions of one topic.
+/// Returns the log start offset and high watermark of each cursor's partition. The cursors belong
+/// to one topic.
 pub(super) async fn bounds(
     admin: &Admin,
     cursors: &[PartitionCursor],

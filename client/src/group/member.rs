@@ -282,8 +282,8 @@ impl Member {
         let Some(owned) = self.partitions.get_mut(&partition) else {
             let topic = &partition.topic;
             self.seek_error = Some(Error::invalid_config(format!(
-                "this member does not read partition {} of {topic}; it reads those that \
-                 GroupConsumer::partitions names",
+                "partition {} of {topic} is not assigned to this member; see \
+                 GroupConsumer::partitions",
                 partition.partition
             )));
             return;

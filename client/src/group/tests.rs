@@ -38,7 +38,7 @@ fn member() -> Member {
 fn receive(member: &mut Member, message: ResponseMessage) {
     member
         .on_message(message, Instant::now())
-        .expect("it makes sense");
+        .expect("the message is valid");
 }
 
 fn assignment(epoch: i64, partitions: &[(i32, i64)]) -> ResponseMessage {
@@ -136,7 +136,7 @@ async fn revoked_partition_is_released_after_processing_and_commit() {
     assert_eq!(
         requests(&mut member),
         ["follows 1"],
-        "nothing was taken away"
+        "nothing was revoked"
     );
     let assigned = next(&mut member);
     assert_eq!(assigned, Some(GroupEvent::Assigned(partitions(&[0, 1]))));
@@ -176,7 +176,7 @@ async fn new_stream_resumes_after_the_last_delivered_record() {
     next(&mut member);
     assert_eq!(offset(next(&mut member)), 5);
     let Some(RequestMessage::Open(open)) = member.open_request().message else {
-        panic!("a stream begins with something else");
+        panic!("the first request is not Open");
     };
     assert_eq!(
         (
@@ -286,7 +286,7 @@ async fn start_offset_of_a_remote_partition_is_committed_immediately() {
     assert_eq!(offset(next(&mut member)), 40);
     // The next stream resumes after that record.
     let Some(RequestMessage::Open(open)) = member.open_request().message else {
-        panic!("a stream begins with something else");
+        panic!("the first request is not Open");
     };
     assert_eq!(open.positions[0].offset, 41);
     receive(&mut member, remote_assignment(1, 0, Some(41)));

@@ -125,7 +125,7 @@ impl Accumulator {
             .map_err(|_closed| self.state().closed.clone().unwrap_or(Error::Closed))
     }
 
-    /// Adds a record to the open batch of its partition; `held_bytes` were reserved for it.
+    /// Adds a record to the open batch of its partition. `held_bytes` were reserved for it.
     pub(super) fn push(
         &self,
         topic: &Arc<str>,

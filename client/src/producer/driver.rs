@@ -210,7 +210,7 @@ impl Driver {
             let sender = &mut self.senders[index];
             if let Some(batch) = sender.to_send(now) {
                 let link = &mut self.links[link];
-                let stream = link.stream().expect("pump has checked the link");
+                let stream = link.stream().expect("send_ready has checked the link");
                 if !stream.has_credit(batch.bytes().len()) {
                     return SendOutcome::NoCredit;
                 }

@@ -147,7 +147,7 @@ impl PartitionSender {
         self.idempotent && self.identity.is_none()
     }
 
-    /// Adopts an identity. Returns false if it was already spent for this partition.
+    /// Adopts an identity. Returns false if it was already retired for this partition.
     #[must_use]
     pub(super) fn adopt(&mut self, identity: Identity) -> bool {
         assert!(self.needs_identity());
@@ -211,7 +211,7 @@ impl PartitionSender {
             .in_flight
             .iter_mut()
             .filter(|sent| sent.state == SendState::Queued);
-        let sent = queued.next().expect("to_send gave a batch");
+        let sent = queued.next().expect("to_send returned a batch");
         sent.state = SendState::Outstanding(request_seq);
     }
 
@@ -243,7 +243,7 @@ impl PartitionSender {
         self.mark_outstanding_in_doubt();
         self.broken = true;
         if !self.idempotent {
-            self.fail_in_doubt("the connection broke before the answer", resolved);
+            self.fail_in_doubt("the connection broke before the response", resolved);
         }
         self.recover_if_idle(now, resolved);
     }
@@ -260,7 +260,7 @@ impl PartitionSender {
                 self.mark_outstanding_in_doubt();
                 self.broken = true;
                 self.repair = Repair::Renew;
-                let cause = format!("no answer within {:?}", self.timeout);
+                let cause = format!("no response within {:?}", self.timeout);
                 self.fail_in_doubt(&cause, resolved);
             } else {
                 let front = self.in_flight.pop_front().expect("checked above");
@@ -403,7 +403,7 @@ impl PartitionSender {
             return;
         }
         if self.repair == Repair::Renew {
-            self.fail_in_doubt("the broker has lost its place in the sequence", resolved);
+            self.fail_in_doubt("the broker has lost this producer's sequence state", resolved);
         }
         self.recover(now);
     }
@@ -488,5 +488,5 @@ fn sequence_after(sequence: i32, batch: &Batch) -> i32 {
 }
 
 #[cfg(test)]
-#[path = "lane_tests.rs"]
+#[path = "partition_sender_tests.rs"]
 mod tests;

@@ -201,7 +201,7 @@ async fn next_event(
             Event::Draining(Duration::from_millis(delay_ms))
         }
         Some(Response::Opened(_)) | None => Event::Ended(Error::protocol(
-            "a produce stream holds neither acks nor draining",
+            "the produce stream contains a message that is neither Acks nor Draining",
         )),
     }
 }

@@ -29,7 +29,7 @@ async fn send(producer: &Producer, from: usize, count: usize) -> Vec<Delivery> {
     for index in from..from + count {
         for partition in 0..PARTITIONS {
             let record = ProducerRecord::new("t", index.to_string()).partition(partition as u32);
-            deliveries.push(producer.send(record).await.expect("it is taken"));
+            deliveries.push(producer.send(record).await.expect("it is accepted"));
         }
     }
     deliveries
@@ -77,7 +77,7 @@ async fn records_go_to_the_leaders_of_their_partitions() {
     await_stored(send(&producer, 0, 20).await).await;
     check(&brokers[0], 20);
     let state = brokers[0].state();
-    assert_eq!(state.arrivals.len(), 20 * PARTITIONS, "none came twice");
+    assert_eq!(state.arrivals.len(), 20 * PARTITIONS, "no batch arrived twice");
     assert_eq!(state.next_stream, 3, "one for each broker");
 }
 
@@ -104,7 +104,7 @@ async fn unreachable_leaders_are_served_through_the_bootstrap_broker() {
     assert_eq!(
         brokers[0].state().arrivals.len(),
         20 * PARTITIONS,
-        "none came twice"
+        "no batch arrived twice"
     );
 }
 
@@ -156,7 +156,7 @@ async fn batches_unacknowledged_by_a_dead_leader_are_stored_once_by_the_next() {
     first.hold_acks(false);
     // The other brokers notice only later.
     first
-        .until("somebody asks who leads", |state| {
+        .until("the client requests metadata", |state| {
             state.metadata_requests > 2
         })
         .await;
@@ -208,15 +208,15 @@ async fn the_delivery_timeout_bounds_the_search_for_a_leader() {
     let producer = first.client().producer(config).expect("valid");
     second.stop().await;
     let record = ProducerRecord::new("t", "lost").partition(1);
-    let delivery = producer.send(record).await.expect("it is taken");
+    let delivery = producer.send(record).await.expect("it is accepted");
     let outcome = timeout(Duration::from_secs(20), delivery).await;
-    let error = outcome.expect("in time").expect_err("nobody leads");
+    let error = outcome.expect("in time").expect_err("the partition has no leader");
     assert!(matches!(error, Error::DeliveryTimeout { .. }), "{error}");
     let record = ProducerRecord::new("t", "kept").partition(0);
     producer
         .send(record)
         .await
-        .expect("it is taken")
+        .expect("it is accepted")
         .await
         .expect("other leaders are there");
 }
@@ -265,7 +265,7 @@ async fn a_member_joins_its_group_at_the_coordinator_and_follows_it() {
     let [first, mut second, third] = cluster().await;
     first.state().coordinator = 2;
     let group = first.client().group("g").topic("t");
-    let consumer = group.build().await.expect("it is let in");
+    let consumer = group.build().await.expect("it joins");
     assert_eq!(consumer.member_id(), "at-2");
     first.state().coordinator = 3;
     second.stop().await;
@@ -291,7 +291,7 @@ async fn broker_that_accepts_but_never_responds_is_skipped() {
     let client = Client::connect(headwater_client::ClientConfig::new(endpoint))
         .await
         .expect("the second answers");
-    client.admin().metadata(&["t"]).await.expect("it knows");
+    client.admin().metadata(&["t"]).await.expect("it returns metadata");
 }
 
 /// A client whose timeouts are too long to end the wait for a frozen broker.
@@ -365,7 +365,7 @@ async fn producer_switches_to_a_leader_that_becomes_reachable() {
     assert_eq!(
         first.state().arrivals.len(),
         sent * PARTITIONS,
-        "none came twice"
+        "no batch arrived twice"
     );
 }
 
@@ -418,7 +418,7 @@ async fn other_cluster_at_an_advertised_address_is_ignored() {
     other_cluster.state().cluster_id = "theirs".to_owned();
     first.state().brokers[1] = other_cluster.address.to_string();
     let admin = long_timeout_client(&first).admin();
-    admin.metadata(&["t"]).await.expect("it knows");
+    admin.metadata(&["t"]).await.expect("it returns metadata");
     first.freeze().await;
     let metadata = admin.metadata(&["t"]).await.expect("the third answers");
     assert_eq!(metadata.cluster_id, "ours");
@@ -431,5 +431,5 @@ async fn any_configured_address_can_bootstrap() {
     first.stop().await;
     let config = headwater_client::ClientConfig::new(endpoint);
     let client = Client::connect(config).await.expect("the second answers");
-    client.admin().metadata(&["t"]).await.expect("it knows");
+    client.admin().metadata(&["t"]).await.expect("it returns metadata");
 }

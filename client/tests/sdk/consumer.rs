@@ -163,7 +163,7 @@ async fn broken_streams_neither_skip_nor_repeat() {
     for partition in 0..2 {
         assert_eq!(offsets(&records, partition), (0..60).collect::<Vec<_>>());
     }
-    assert!(fake.state().subscriptions.len() > 5, "it was cut");
+    assert!(fake.state().subscriptions.len() > 5, "the stream was interrupted");
 }
 
 #[tokio::test]
@@ -192,7 +192,7 @@ async fn consumer_reconnects_after_the_broker_drains() {
     fake.until("it reads", |state| state.subscriptions.len() == 1)
         .await;
     fake.shared.draining.send_replace(true);
-    fake.until("it has come back", |state| state.subscriptions.len() > 1)
+    fake.until("it has reconnected", |state| state.subscriptions.len() > 1)
         .await;
     fake.shared.draining.send_replace(false);
     fill(&client, 0, 1).await;
@@ -238,13 +238,13 @@ async fn a_position_below_the_log_start_is_an_error_that_names_the_bounds() {
     assert_eq!(
         (errors, read),
         (1, vec![0, 1, 2]),
-        "the other partition goes on"
+        "the other partition is still read"
     );
     consumer
         .seek("t", 0, Position::Earliest)
         .await
         .expect("there is one");
-    assert_eq!(next(&mut consumer).await.expect("it goes on"), [6, 7, 8]);
+    assert_eq!(next(&mut consumer).await.expect("it resumes"), [6, 7, 8]);
     assert_eq!(consumer.position("t", 0), Some(9));
 }
 
@@ -388,7 +388,7 @@ async fn cancelled_calls_do_not_delay_the_reconnect() {
             .is_err()
         {}
     };
-    let reconnected = fake.until("it has come back", |state| state.subscriptions.len() > 1);
+    let reconnected = fake.until("it has reconnected", |state| state.subscriptions.len() > 1);
     tokio::select! {
         () = cancelling => panic!("there is nothing to read"),
         _ = reconnected => {}
@@ -473,7 +473,7 @@ async fn read_with_one_failing_partition(reason: &'static str, is_retriable: boo
     let builder = client.consumer().topic("t", Position::Earliest);
     let mut consumer = builder.build().await.expect("built");
     if !is_retriable {
-        let error = next(&mut consumer).await.expect_err("it is told of");
+        let error = next(&mut consumer).await.expect_err("it is reported");
         assert_eq!(error.reason(), reason);
     }
     assert_eq!(next(&mut consumer).await.expect("the other"), [0]);
@@ -569,7 +569,7 @@ async fn unreachable_broker_causes_a_clear_connect_error() {
     fake.stop().await;
     let error = Client::connect(fake.config())
         .await
-        .expect_err("nobody is there");
+        .expect_err("the broker is stopped");
     assert!(matches!(error, Error::Connect { .. }), "{error:?}");
     assert!(
         error.to_string().contains("is a broker running there?"),
@@ -580,7 +580,7 @@ async fn unreachable_broker_causes_a_clear_connect_error() {
         .admin()
         .list_topics(None)
         .await
-        .expect_err("nobody is there");
+        .expect_err("the broker is stopped");
     assert!(matches!(error, Error::Connect { .. }), "{error:?}");
     assert!(error.retriable());
 }

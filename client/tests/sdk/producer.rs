@@ -26,7 +26,7 @@ async fn send_all(producer: &Producer, values: &[String]) -> Vec<Delivery> {
     let mut deliveries = Vec::new();
     for value in values {
         let record = ProducerRecord::new("t", value.clone()).partition(0);
-        deliveries.push(producer.send(record).await.expect("it is taken"));
+        deliveries.push(producer.send(record).await.expect("it is accepted"));
     }
     deliveries
 }
@@ -165,7 +165,7 @@ async fn unknown_producer_continues_under_a_new_identity() {
         for delivery in send_all(&producer, &["after".to_owned()]).await {
             delivery
                 .await
-                .expect("refused at its only attempt, it may be sent under a new identity");
+                .expect("rejected on its only attempt, it may be sent under a new identity");
         }
         assert_eq!(fake.values(0), ["r0", "r1", "r2", "after"]);
     }
@@ -199,7 +199,7 @@ async fn fenced_producer_stops_and_does_not_reclaim_its_name() {
     let error = old
         .send(ProducerRecord::new("t", "x"))
         .await
-        .expect_err("fenced for good");
+        .expect_err("fenced permanently");
     assert_eq!(error.reason(), "FENCED");
     assert_eq!(fake.values(0), ["r0", "new"]);
     assert_eq!(fake.state().named_producers["orders-writer"].1, 1);
@@ -215,7 +215,7 @@ async fn a_replaced_producer_does_not_take_its_name_back_by_renewing_its_identit
     let record = ProducerRecord::new("t", "elsewhere").partition(1);
     new.send(record)
         .await
-        .expect("it is taken")
+        .expect("it is accepted")
         .await
         .expect("it is stored");
     // Partition 0 knows neither producer, so it cannot fence the old one.
@@ -224,14 +224,14 @@ async fn a_replaced_producer_does_not_take_its_name_back_by_renewing_its_identit
         .clear();
     let error = send_one(&old, "old")
         .await
-        .expect_err("the name is another's");
+        .expect_err("another producer owns the name");
     assert!(matches!(error, Error::Fenced { .. }), "{error:?}");
     let error = old
         .send(ProducerRecord::new("t", "x"))
         .await
-        .expect_err("for good");
+        .expect_err("fenced permanently");
     assert_eq!(error.reason(), "FENCED");
-    send_one(&new, "new").await.expect("nobody has fenced it");
+    send_one(&new, "new").await.expect("it is not fenced");
     assert_eq!(fake.values(0), ["r0", "new"]);
 }
 
@@ -258,7 +258,7 @@ async fn the_credit_is_never_exceeded() {
             index * 7 % 2500
         };
         let record = ProducerRecord::new("t", vec![b'x'; size]).key(index.to_string());
-        drop(producer.send(record).await.expect("it is taken"));
+        drop(producer.send(record).await.expect("it is accepted"));
     }
     producer.flush().await.expect("all are stored");
     let state = fake.state();
@@ -305,7 +305,7 @@ async fn send_waits_while_the_buffer_is_full() {
     loop {
         let record = ProducerRecord::new("t", vec![b'x'; 1000]);
         match timeout(Duration::from_secs(2), producer.send(record)).await {
-            Ok(delivery) => drop(delivery.expect("it is taken")),
+            Ok(delivery) => drop(delivery.expect("it is accepted")),
             Err(_elapsed) => break,
         }
         taken += 1;
@@ -316,8 +316,8 @@ async fn send_waits_while_the_buffer_is_full() {
     let record = ProducerRecord::new("t", vec![b'x'; 1000]);
     timeout(Duration::from_secs(5), producer.send(record))
         .await
-        .expect("there is room")
-        .expect("it is taken")
+        .expect("there is free space")
+        .expect("it is accepted")
         .await
         .expect("it is stored");
     let error = producer
@@ -338,12 +338,12 @@ async fn always_rejected_batch_expires_as_not_stored() {
         .await
         .expect("in time");
     for outcome in outcomes {
-        let error = outcome.expect_err("it was refused each time");
+        let error = outcome.expect_err("it was rejected each time");
         assert!(matches!(error, Error::DeliveryTimeout { .. }), "{error:?}");
         assert!(error.to_string().contains("NOT_ENOUGH_REPLICAS"), "{error}");
     }
     fake.set_faults([]);
-    send_one(&producer, "next").await.expect("it goes on");
+    send_one(&producer, "next").await.expect("the producer continues");
     assert_eq!(fake.values(0), ["next"]);
 }
 
@@ -359,7 +359,7 @@ async fn unacknowledged_batch_expires_with_an_unknown_outcome() {
         .expect("in time")
         .expect_err("lost");
     assert!(matches!(error, Error::OutcomeUnknown { .. }), "{error:?}");
-    send_one(&producer, "next").await.expect("it goes on");
+    send_one(&producer, "next").await.expect("the producer continues");
     assert_eq!(fake.values(0), ["r0", "next"]);
 }
 
@@ -415,7 +415,7 @@ async fn flush_reports_failures_of_dropped_deliveries() {
         producer.flush().await.expect_err("one failed").reason(),
         "TIMESTAMP_AHEAD"
     );
-    producer.flush().await.expect("it was told once");
+    producer.flush().await.expect("a failure is reported only once");
     assert_eq!(fake.values(0), ["r1"]);
 }
 
@@ -458,7 +458,7 @@ async fn keys_are_partitioned_as_in_kafka() {
         let metadata = producer
             .send(record)
             .await
-            .expect("taken")
+            .expect("accepted")
             .await
             .expect("stored");
         assert_eq!(metadata.partition, (hash & 0x7fff_ffff) as u32 % 7, "{key}");
@@ -474,7 +474,7 @@ async fn keyless_records_fill_a_batch_before_switching_partition() {
     let producer = fake.client().producer(config).expect("valid");
     for _ in 0..400 {
         let record = ProducerRecord::new("t", vec![b'x'; 100]);
-        drop(producer.send(record).await.expect("taken"));
+        drop(producer.send(record).await.expect("accepted"));
     }
     producer.flush().await.expect("all are stored");
     let state = fake.state();
@@ -511,7 +511,7 @@ async fn prebuilt_batches_keep_their_order_in_the_sequence() {
     let delivery = producer
         .send_batch("t", 0, batch("b0"))
         .await
-        .expect("taken");
+        .expect("accepted");
     drop(send_all(&producer, &["r2".to_owned()]).await);
     assert_eq!(delivery.await.expect("stored").base_offset, Some(2));
     producer.flush().await.expect("all are stored");
@@ -580,7 +580,7 @@ async fn partitions_that_were_added_get_their_share_of_records() {
             producer
                 .send(record)
                 .await
-                .expect("it is taken")
+                .expect("it is accepted")
                 .await
                 .expect("it is stored");
         }
@@ -713,7 +713,7 @@ async fn run_with_random_faults(seed: u64) {
         deliveries.push((
             index,
             partition,
-            producer.send(record).await.expect("taken"),
+            producer.send(record).await.expect("accepted"),
         ));
         if rng.random_bool(0.05) {
             tokio::time::sleep(Duration::from_millis(1)).await;
@@ -734,7 +734,7 @@ async fn run_with_random_faults(seed: u64) {
                 assert_eq!(error.reason(), "TIMESTAMP_AHEAD");
                 assert!(
                     !values.contains(&format!("r{index}")),
-                    "refused and yet stored"
+                    "rejected but stored"
                 );
             }
         }
@@ -747,7 +747,7 @@ async fn run_with_random_faults(seed: u64) {
             .collect();
         assert!(
             numbers.is_sorted_by(|a, b| a < b),
-            "doubled or out of order: {numbers:?}"
+            "duplicated or out of order: {numbers:?}"
         );
     }
 }

@@ -58,7 +58,7 @@ impl Scenario {
 
 #[derive(Clone, Copy)]
 pub(crate) enum Workload {
-    /// The same load for every system in turn.
+    /// The same load for every system, one after another.
     Load(Work),
     Special(Special),
 }

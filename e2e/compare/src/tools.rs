@@ -103,7 +103,7 @@ fn populate_once(directory: &Path, fill: impl FnOnce(&Path) -> Result<()>) -> Re
     if directory.exists() {
         return Ok(());
     }
-    let parent = directory.parent().context("a folder in the cache")?;
+    let parent = directory.parent().context("a directory in the cache")?;
     let staging = tempfile::tempdir_in(parent)?;
     fill(staging.path())?;
     fs::rename(staging.keep(), directory)?;
@@ -120,7 +120,7 @@ fn cache() -> Result<PathBuf> {
     Ok(cache)
 }
 
-/// Sources of the loads, and Kafka's coordinates.
+/// Returns the directory with the load generators' sources and Kafka's Maven coordinates.
 fn peers() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("peers")
 }

@@ -23,7 +23,7 @@ const METRICS: [&str; 7] = [
 #[ignore = "needs a JDK, Maven, Go, taskset and two cores"]
 fn a_short_bulk_produce_on_all_systems_has_every_metric_and_is_verified() {
     require(&[Tool::Java, Tool::Maven, Tool::Go, Tool::Taskset]);
-    let directory = tempfile::tempdir().expect("a temporary folder");
+    let directory = tempfile::tempdir().expect("a temporary directory");
     let output = Command::new(env!("CARGO_BIN_EXE_headwater-compare"))
         .args(["--quick", "--only", "S1", "--no-floors", "--output"])
         .arg(directory.path())

@@ -44,7 +44,7 @@ impl Kubernetes {
                 "--ignore-not-found",
             ])
             .text();
-            let home = tempfile::tempdir().expect("a temporary folder");
+            let home = tempfile::tempdir().expect("a temporary directory");
             headwater(home.path(), &["k8s", "unstick", "-A", "--all", "--yes"]);
             self.delete_namespace(NAMESPACE).await;
         }

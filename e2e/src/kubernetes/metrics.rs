@@ -40,7 +40,7 @@ impl Kubernetes {
             "/api/v1/nodes/{}/proxy/stats/summary",
             node.expect("it runs on a node")
         );
-        self.eventually("the kubelet knows the operator's memory", async || {
+        self.eventually("the kubelet reports the operator's memory", async || {
             let summary = kubectl(&["get", "--raw", &path]).stdout();
             let summary: serde_json::Value = serde_json::from_str(&summary).ok()?;
             let mut pods = summary["pods"].as_array()?.iter();

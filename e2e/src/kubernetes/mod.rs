@@ -124,7 +124,7 @@ impl Kubernetes {
         // A client is tied to the runtime that created it, so each test has its own.
         let client = Client::try_default()
             .await
-            .expect("KUBECONFIG names a Kubernetes");
+            .expect("KUBECONFIG refers to a Kubernetes cluster");
         let kube = Kubernetes {
             client,
             settings: Settings::get(),

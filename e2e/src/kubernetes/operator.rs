@@ -49,7 +49,7 @@ impl Kubernetes {
     /// for the Lease to expire.
     pub async fn depose_operator(&self) {
         let fake_holder = json!({"spec": {
-            "holderIdentity": "somebody-who-does-nothing",
+            "holderIdentity": "idle-fake-holder",
             "leaseDurationSeconds": DEPOSED_SECONDS,
         }});
         self.patch::<Lease>(NAMESPACE, LEASE, fake_holder).await;

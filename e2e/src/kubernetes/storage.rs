@@ -64,7 +64,7 @@ impl Kubernetes {
         let found: PersistentVolumeClaim = self.get(NAMESPACE, claim).await;
         let spec = found.spec.unwrap_or_default();
         let requests = spec.resources.and_then(|resources| resources.requests);
-        let capacity = json!({"storage": requests.expect("it asks for storage")["storage"]});
+        let capacity = json!({"storage": requests.expect("it requests storage")["storage"]});
         let volume = spec.volume_name.expect("it is bound");
         let (params, volumes) = (
             PatchParams::default(),

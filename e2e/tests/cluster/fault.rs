@@ -115,7 +115,7 @@ async fn freeze(
         let stored = delivery.await.expect("it is acknowledged");
         checker.record_outcome(value, Ok(stored.clone()), Instant::now());
         cluster
-            .wait_committed(partition, stored.offset.expect("acks are asked for"))
+            .wait_committed(partition, stored.offset.expect("acks are enabled"))
             .await;
     };
     // Open the producer's stream to the victim before the freeze.

@@ -68,7 +68,7 @@ async fn broker_with_a_full_disk_transfers_leadership_and_rejoins() {
     let filler = disk.path().join("filler");
     std::fs::write(&filler, vec![1; 54 << 20]).unwrap();
     let is_transferred = |it: &Partition| it.leader != 3 && it.in_sync_replicas == [1, 2];
-    wait_for_all(&client, "handed over", is_transferred).await;
+    wait_for_all(&client, "leadership is transferred", is_transferred).await;
     append_to_each(&client, &mut history, "during").await;
     let health = headwater(&brokers[0].endpoint(), &["cluster", "health"]);
     let health = String::from_utf8_lossy(&health.stdout);
@@ -87,7 +87,7 @@ async fn a_restarted_broker_leads_its_preferred_partitions_again() {
     let mut history = History::default();
     let broker = cluster.brokers.get_mut(&3).unwrap();
     assert!(broker.stop().success());
-    wait_for_all(&client, "handed over", |it| [1, 2].contains(&it.leader)).await;
+    wait_for_all(&client, "leadership is transferred", |it| [1, 2].contains(&it.leader)).await;
     append_to_each(&client, &mut history, "during").await;
 
     broker.restart();

@@ -56,7 +56,7 @@ fn batch_after_a_rejected_one_is_retriable_once_the_cause_is_gone() {
     );
     run(&brokers[0], "cluster move t 0 --to 1,3 --yes --wait");
     let mut kafka = TcpStream::connect(address).unwrap();
-    WAIT.until_blocking("the leader takes records", || produce(&mut kafka, 0) == 0);
+    WAIT.until_blocking("the leader accepts records", || produce(&mut kafka, 0) == 0);
 
     brokers[2].stop();
     wait_for_isr(&brokers[0], &[1]);

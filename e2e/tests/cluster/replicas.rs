@@ -50,7 +50,7 @@ fn compare(one: &Path, other: &Path) -> Option<String> {
 fn records(directory: &Path) -> (String, Box<dyn Read>) {
     let entries = fs::read_dir(directory).expect("the partition is there");
     let mut segments: Vec<PathBuf> = entries
-        .map(|entry| entry.expect("the folder can be read").path())
+        .map(|entry| entry.expect("the directory can be read").path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "log"))
         .collect();
     segments.sort();
@@ -73,7 +73,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         fs::write(
             directory.path().join("00.index"),
-            "an index is nobody's truth",
+            "indexes are not compared",
         )
         .unwrap();
         for (name, bytes) in segments {

@@ -130,7 +130,7 @@ impl KafkaClient {
 }
 
 /// Name of the file that captures a client's stderr.
-const STDERR_FILE: &str = "said";
+const STDERR_FILE: &str = "stderr";
 
 /// A running client process. Killed on drop.
 pub(crate) struct Step {

@@ -116,7 +116,7 @@ impl Fixture {
         let mut positions = BTreeMap::new();
         for response in responses {
             match response {
-                Delivery::Refused { key, error } => panic!("{key} is refused: {error}"),
+                Delivery::Refused { key, error } => panic!("{key} is rejected: {error}"),
                 Delivery::Stored {
                     key,
                     partition,

@@ -54,45 +54,45 @@ macro_rules! matrix {
 matrix! {
     aiokafka: KafkaClient::named("aiokafka"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_refused a_producer_survives_a_recreated_topic
+        a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [];
     // Its producer fails for a recreated topic on Kafka too, because it keeps the old topic id.
     franz_go: KafkaClient::named("franz-go"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_refused
+        a_transaction_is_rejected
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     java: KafkaClient::named("java"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_refused a_producer_survives_a_recreated_topic
+        a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     kafka_go: KafkaClient { is_idempotent: false, ..KafkaClient::named("kafka-go") }, [
         topics_can_be_administered a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     kafka_python: KafkaClient::named("kafka-python"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_refused a_producer_survives_a_recreated_topic
+        a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     kafka_python_2_0: KafkaClient { is_idempotent: false, ..KafkaClient::named("kafka-python-2.0") }, [
         topics_can_be_administered a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     kafkajs: KafkaClient::named("kafkajs"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_refused a_producer_survives_a_recreated_topic
+        a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     // It reports deliveries only when its input ends or its buffer is full.
     kcat: KafkaClient { supports_timestamps: false, ..KafkaClient::named("kcat") }, [
-        a_lost_response_causes_no_duplicate a_transaction_is_refused
+        a_lost_response_causes_no_duplicate a_transaction_is_rejected
     ], [];
     librdkafka: KafkaClient::named("librdkafka"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_refused a_producer_survives_a_recreated_topic
+        a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [];
     sarama: KafkaClient::named("sarama"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
-        a_transaction_is_refused a_producer_survives_a_recreated_topic
+        a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
     sarama_1_38: KafkaClient { is_idempotent: false, ..KafkaClient::named("sarama-1.38") }, [
-        topics_can_be_administered a_transaction_is_refused
+        topics_can_be_administered a_transaction_is_rejected
         a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
 }

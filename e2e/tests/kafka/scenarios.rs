@@ -87,7 +87,7 @@ pub(crate) async fn a_record_over_the_limit_is_rejected(client: &KafkaClient) {
             assert_eq!(*key, records[0].key);
             assert!(error.to_lowercase().contains("large"), "{error}");
         }
-        responses => panic!("it should have been refused: {responses:?}"),
+        responses => panic!("it should have been rejected: {responses:?}"),
     }
 }
 

@@ -44,7 +44,7 @@ const CLUSTERS: &[(&str, &str, Expected)] = &[
         Rejected("spec.storage.sise: field not declared in schema"),
     ),
     (
-        "own-folder",
+        "own-data-dir",
         "{storage: {size: 1Gi}, config: {data_dir: /elsewhere}}",
         Rejected("spec.config cannot set data_dir"),
     ),
@@ -69,7 +69,7 @@ const CLUSTERS: &[(&str, &str, Expected)] = &[
         Rejected("spec.tier.region is for backend s3 only; remove it"),
     ),
     (
-        "nobodys-container",
+        "no-account",
         "{storage: {size: 1Gi}, tier: {backend: azblob, bucket: logs}}",
         Rejected("spec.tier.account is required for backend azblob without credentialsSecret"),
     ),
@@ -143,9 +143,9 @@ const TOPICS: &[(&str, &str, Expected)] = &[
         Rejected("those names are reserved"),
     ),
     (
-        "nobody",
-        "{clusterRef: {name: nobody}}",
-        Reported(Reason::ClusterNotFound, "there is no Cluster nobody"),
+        "absent",
+        "{clusterRef: {name: absent}}",
+        Reported(Reason::ClusterNotFound, "there is no Cluster absent"),
     ),
     (
         "elsewhere",
@@ -211,7 +211,7 @@ async fn bad_topics_are_rejected_or_report_what_to_change() {
     }
     // A Topic's clusterRef can change only until its topic has been created.
     let manifest = |cluster: &str| topic("moved", &format!("{{clusterRef: {{name: {cluster}}}}}"));
-    kube.apply(NAMESPACE, &manifest("nobody")).await.unwrap();
+    kube.apply(NAMESPACE, &manifest("absent")).await.unwrap();
     kube.not_ready::<Topic>(NAMESPACE, "moved", Reason::ClusterNotFound)
         .await;
     kube.apply(NAMESPACE, &manifest(SHARED)).await.unwrap();
@@ -237,7 +237,7 @@ fn expect(name: &str, applied: Result<(), Rejection>, expected: &Expected) {
             );
         }
         (Ok(()), Reported(..)) => {}
-        (Ok(()), Rejected(part)) => panic!("{name} was accepted and should be refused: {part}"),
+        (Ok(()), Rejected(part)) => panic!("{name} was accepted and should be rejected: {part}"),
         (Err(rejection), Reported(..)) => panic!("{name} should be accepted: {rejection:?}"),
     }
 }
@@ -249,18 +249,18 @@ async fn bad_topic_recovers_when_corrected() {
     kube.shared().await;
     let manifest = |more: &str| {
         topic(
-            "mended",
+            "repaired",
             &format!("{{clusterRef: {{name: {SHARED}}}{more}}}"),
         )
     };
     kube.apply(NAMESPACE, &manifest(", replicationFactor: 3"))
         .await
         .unwrap();
-    kube.not_ready::<Topic>(NAMESPACE, "mended", Reason::InvalidSpec)
+    kube.not_ready::<Topic>(NAMESPACE, "repaired", Reason::InvalidSpec)
         .await;
     kube.apply(NAMESPACE, &manifest("")).await.unwrap();
-    kube.ready::<Topic>(NAMESPACE, "mended").await;
-    kube.delete::<Topic>(NAMESPACE, "mended").await;
+    kube.ready::<Topic>(NAMESPACE, "repaired").await;
+    kube.delete::<Topic>(NAMESPACE, "repaired").await;
 
     // A Topic that references a Cluster created later waits for it.
     let early = topic("early", "{clusterRef: {name: later}}");
@@ -278,37 +278,37 @@ async fn bad_topic_recovers_when_corrected() {
 async fn cluster_recovers_from_every_bad_change_when_corrected() {
     let kube = Kubernetes::start_shared().await;
     let good = "{storage: {size: 1Gi}}";
-    let with = |more: &str| cluster("mended", &format!("{{storage: {{size: 1Gi}}, {more}}}"));
+    let with = |more: &str| cluster("repaired", &format!("{{storage: {{size: 1Gi}}, {more}}}"));
     // Without a running broker to validate the change, the error comes from the failing broker's
     // termination message.
     let little = with("resources: {limits: {memory: 16Mi}}");
     kube.apply(NAMESPACE, &little).await.unwrap();
     let reason = Reason::BrokerFailing;
     let message = kube
-        .not_ready_with_message::<Cluster>(NAMESPACE, "mended", reason, "need at least")
+        .not_ready_with_message::<Cluster>(NAMESPACE, "repaired", reason, "need at least")
         .await;
     assert!(message.contains("MiB"), "{message}");
-    kube.start_cluster("mended", good).await;
-    let manifest = topic("mended-topic", "{clusterRef: {name: mended}}");
+    kube.start_cluster("repaired", good).await;
+    let manifest = topic("repaired-topic", "{clusterRef: {name: repaired}}");
     kube.apply(NAMESPACE, &manifest).await.unwrap();
-    kube.ready::<Topic>(NAMESPACE, "mended-topic").await;
-    let forward = kube.forward("mended").await;
+    kube.ready::<Topic>(NAMESPACE, "repaired-topic").await;
+    let forward = kube.forward("repaired").await;
     let client = forward.client().await;
-    let name = format!("{NAMESPACE}/mended-topic");
+    let name = format!("{NAMESPACE}/repaired-topic");
     let mut history = produce(&client, &name, 1, 100).await;
-    let before = kube.broker("mended").await;
+    let before = kube.broker("repaired").await;
 
     // A configuration that the broker would reject is not rolled out.
     kube.apply(NAMESPACE, &with("config: {limits.conections_max: 10}"))
         .await
         .unwrap();
     let reason = Reason::InvalidConfiguration;
-    let message = kube.not_ready::<Cluster>(NAMESPACE, "mended", reason).await;
+    let message = kube.not_ready::<Cluster>(NAMESPACE, "repaired", reason).await;
     assert!(message.contains("limits.conections_max"), "{message}");
     history.merge(produce(&client, &name, 1, 100).await);
-    kube.start_cluster("mended", good).await;
+    kube.start_cluster("repaired", good).await;
     assert_eq!(
-        kube.broker("mended").await.uid(),
+        kube.broker("repaired").await.uid(),
         before.uid(),
         "the broker was restarted"
     );
@@ -316,24 +316,24 @@ async fn cluster_recovers_from_every_bad_change_when_corrected() {
     let image = "image: {reference: \"docker.io/headwater/headwater:none\", pullPolicy: Never}";
     kube.apply(NAMESPACE, &with(image)).await.unwrap();
     let reason = Reason::ImagePullFailed;
-    let message = kube.not_ready::<Cluster>(NAMESPACE, "mended", reason).await;
+    let message = kube.not_ready::<Cluster>(NAMESPACE, "repaired", reason).await;
     assert!(
         message.contains("headwater:none") && message.contains("spec.image"),
         "{message}"
     );
-    kube.start_cluster("mended", good).await;
+    kube.start_cluster("repaired", good).await;
     expect_intact(&client, &name, &history).await;
 
     // A running broker validates the change first, against the new memory limit.
     kube.apply(NAMESPACE, &little).await.unwrap();
     let reason = Reason::InvalidConfiguration;
     let message = kube
-        .not_ready_with_message::<Cluster>(NAMESPACE, "mended", reason, "need at least")
+        .not_ready_with_message::<Cluster>(NAMESPACE, "repaired", reason, "need at least")
         .await;
     assert!(message.contains("MiB"), "{message}");
-    kube.start_cluster("mended", good).await;
+    kube.start_cluster("repaired", good).await;
     history.merge(produce(&client, &name, 1, 100).await);
     expect_intact(&client, &name, &history).await;
-    kube.delete::<Topic>(NAMESPACE, "mended-topic").await;
-    kube.discard_cluster("mended").await;
+    kube.delete::<Topic>(NAMESPACE, "repaired-topic").await;
+    kube.discard_cluster("repaired").await;
 }

@@ -27,7 +27,7 @@ async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
     let graceful = DeleteParams::default();
     let immediate = DeleteParams::default().grace_period(0);
     for (mode, params) in [
-        ("politely", &graceful),
+        ("gracefully", &graceful),
         ("at once", &immediate),
         ("again", &immediate),
     ] {

@@ -189,13 +189,13 @@ async fn larger_size_grows_the_claim_without_a_restart() {
             ready.reason == Reason::ResizingClaim.as_str() && ready.message.contains(message)
         })
     };
-    kube.await_condition(NAMESPACE, "grown", "says that its claim grows", grows)
+    kube.await_condition(NAMESPACE, "grown", "reports that its claim is being expanded", grows)
         .await;
     let requests_2gi = |claim: &PersistentVolumeClaim| {
         let resources = claim.spec.as_ref().unwrap().resources.as_ref().unwrap();
         resources.requests.as_ref().unwrap()["storage"].0 == "2Gi"
     };
-    kube.await_condition(NAMESPACE, "data-grown-0", "asks for 2Gi", requests_2gi)
+    kube.await_condition(NAMESPACE, "data-grown-0", "requests 2Gi", requests_2gi)
         .await;
     kube.resize_to_request("data-grown-0").await;
     kube.ready::<Cluster>(NAMESPACE, "grown").await;
@@ -297,7 +297,7 @@ async fn lost_disk_is_reported_and_never_forms_a_new_cluster() {
         .await;
     kube.delete::<Pod>(NAMESPACE, "lost-0").await;
     let another = |found: &PersistentVolumeClaim| found.uid() != claim.uid();
-    kube.await_condition(NAMESPACE, "data-lost-0", "is another", another)
+    kube.await_condition(NAMESPACE, "data-lost-0", "is replaced", another)
         .await;
     let message = kube
         .not_ready::<Cluster>(NAMESPACE, "lost", Reason::StorageLost)
@@ -320,7 +320,7 @@ async fn lost_disk_is_reported_and_never_forms_a_new_cluster() {
         let found: Option<Secret> = kube.find(NAMESPACE, "lost-internal").await;
         found?.data?.contains_key("formed").then_some(())
     };
-    kube.eventually("the cluster begins anew", is_formed_again)
+    kube.eventually("a new cluster is formed", is_formed_again)
         .await;
     kube.ready::<Cluster>(NAMESPACE, "lost").await;
     assert_ne!(kube.cluster_id("lost").await, id);

@@ -45,7 +45,7 @@ async fn operator_is_small_fast_and_idle_when_nothing_changes() {
         &["resource=\"leases\""],
     );
 
-    eprintln!("| figure | value |\n| --- | --- |");
+    eprintln!("| metric | value |\n| --- | --- |");
     let row = |metric: &str, value: String| eprintln!("| {metric} | {value} |");
     row(
         "image",
@@ -66,7 +66,7 @@ async fn operator_is_small_fast_and_idle_when_nothing_changes() {
     );
     row("reconciliations for them", format!("{reconciliations}"));
     row(
-        "API calls for them, but for the Lease",
+        "API calls for them, excluding the Lease",
         format!("{}", requests - leases),
     );
     row(
@@ -78,7 +78,7 @@ async fn operator_is_small_fast_and_idle_when_nothing_changes() {
         format!("{:.2}", writes / TOPICS as f64),
     );
     row(
-        "writes in 60 s without a change, but for the Lease",
+        "writes in 60 s without a change, excluding the Lease",
         format!("{steady_writes}"),
     );
     row(

@@ -31,7 +31,7 @@ impl Shop {
     pub(crate) fn open(database: Database, brokers: usize) -> Shop {
         // An error means that another test has already installed the provider.
         let _ = rustls::crypto::ring::default_provider().install_default();
-        let logs = tempfile::tempdir().expect("a temporary folder");
+        let logs = tempfile::tempdir().expect("a temporary directory");
         let listeners: Vec<String> = (0..brokers)
             .map(|_| format!("127.0.0.1:{}", free_port()))
             .collect();

@@ -120,7 +120,7 @@ pub(crate) struct FakeGcs {
 
 impl FakeGcs {
     /// The subject token.
-    pub(crate) const SUBJECT: &str = "somebody-whose-name-is-a-secret";
+    pub(crate) const SUBJECT: &str = "subject-whose-name-is-a-secret";
 
     pub(crate) fn start() -> FakeGcs {
         let install = "go install github.com/fsouza/fake-gcs-server@v1.56.1";

@@ -45,7 +45,7 @@ async fn disk_that_fills_during_a_store_outage_recovers_when_the_store_returns()
     let before = harness.await_uploaded("t").await.remove(0);
     let tiered_end = before.tier_end_offset;
     assert!(Some(0) < tiered_end, "{before:?}");
-    assert_eq!(before.local_start_offset, 0, "there is room for copies");
+    assert_eq!(before.local_start_offset, 0, "there is space for local copies");
 
     server.kill();
     let filled = appender.fill().await;
@@ -86,7 +86,7 @@ async fn disk_that_fills_during_a_store_outage_recovers_when_the_store_returns()
     harness.await_finding(FULL, false).await;
     let status = harness.await_uploaded("t").await;
     eprintln!(
-        "{filled} batches until the disk was full; room {recovered:.1?} after the store was back"
+        "{filled} batches until the disk was full; recovered {recovered:.1?} after the store was back"
     );
     assert!(tiered_end < status[0].tier_end_offset, "{status:?}");
     let violations = appender.history.violations(&read_all(&client, "t").await);
@@ -150,7 +150,7 @@ async fn tier_on_the_same_disk_replaces_local_copies_and_counts_as_disk_usage() 
         .wait_for_recovery(GC_DELAY + RECOVERY_TIMEOUT)
         .await;
     eprintln!(
-        "room {:.0?} after the records were deleted",
+        "recovered {:.0?} after the records were deleted",
         deleted.elapsed()
     );
     harness.await_finding(FULL, false).await;
@@ -177,7 +177,7 @@ async fn broker_with_the_tier_on_its_disk_starts_when_that_disk_is_full() {
     harness.broker.kill();
     let others = disk.path().join("others");
     let filled = std::fs::write(&others, vec![0; 64 * MIB as usize]);
-    assert!(filled.is_err(), "there is room left");
+    assert!(filled.is_err(), "there is free space left");
 
     harness.broker.restart();
     assert_eq!(appender.append().await.unwrap_err(), FULL);
@@ -229,7 +229,7 @@ impl Appender {
             .append("t", 0, None, vec![record])
             .await
             .map_err(|error| error.reason().to_owned())?;
-        let offset = ack.base_offset.expect("acks are asked for");
+        let offset = ack.base_offset.expect("acks were requested");
         self.history.acked(0, offset, value);
         Ok(())
     }
@@ -240,7 +240,7 @@ impl Appender {
             match self.append().await {
                 Ok(()) => {}
                 Err(reason) if reason == FULL => return batches,
-                Err(reason) => panic!("refused for {reason}"),
+                Err(reason) => panic!("rejected with {reason}"),
             }
         }
         panic!("1000 batches did not fill the disk");

@@ -159,7 +159,7 @@ impl Tail {
             let next = tokio::time::timeout(GAP_MAX, self.read.recv()).await;
             let (at, records) = next
                 .unwrap_or_else(|_| panic!("{} of {count} records came", all.len()))
-                .expect("it reads until it is told to end");
+                .expect("the task reads until it is aborted");
             silence = silence
                 .max(last_received.map_or(Duration::ZERO, |last_received| at - last_received));
             last_received = Some(at);

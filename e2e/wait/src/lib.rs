@@ -161,7 +161,7 @@ impl Deadline<'_> {
         }
     }
 
-    /// `None` if there is time for another poll.
+    /// Returns the result of the wait, or `None` if there is time for another poll.
     fn evaluate<O: Outcome>(&self, outcome: O) -> Option<Result<O::Value, TimedOut>> {
         match outcome.into_result() {
             Ok(value) => Some(Ok(value)),

@@ -169,7 +169,7 @@ async fn operate(
     })
 }
 
-/// Replaces the result with `QuorumLost` if the unready pods have caused a loss of quorum.
+/// Replaces the readiness with `QuorumLost` if the unready pods have caused a loss of quorum.
 fn with_quorum_loss(blocker: Readiness, observed: &ObservedState) -> Readiness {
     if observed.quorum.is_some() || observed.serving.is_empty() || observed.is_too_old() {
         return blocker;

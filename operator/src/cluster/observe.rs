@@ -124,7 +124,7 @@ fn fault(container: &ContainerStatus) -> Option<(Reason, String)> {
     if let Some(terminated) = state
         .terminated
         .as_ref()
-        .filter(|describe_exit| describe_exit.exit_code != 0)
+        .filter(|terminated| terminated.exit_code != 0)
     {
         return Some((Reason::BrokerFailing, describe_exit(terminated)));
     }

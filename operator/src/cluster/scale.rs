@@ -1,6 +1,6 @@
 //! Executes the decisions of `members.rs`.
 
-use headwater_core::reason::Reason as Refusal;
+use headwater_core::reason::Reason as BrokerReason;
 use headwater_crds::{Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::change_members_request::Change;
 use headwater_proto::internal::v1::{
@@ -231,7 +231,7 @@ fn rejection(step: &Step<'_>, error: &BrokerError) -> Readiness {
                 "{error}. All brokers keep running; lower spec.replicationFactor of these Topics, or raise spec.replicas"
             ),
         },
-        (Step::Replace { old, new }, _) if error.is(Refusal::LastCopy) => {
+        (Step::Replace { old, new }, _) if error.is(BrokerReason::LastCopy) => {
             let command = format!("`headwater broker replace {} --accept-loss`", old.broker_id);
             let remedy = match new {
                 None => format!(

@@ -18,7 +18,7 @@ pub(super) struct Slot {
     pub(super) last_status: BrokerStatus,
     /// The node on which the pod runs or last ran.
     pub(super) node: Node,
-    /// Set if that node was deleted and the pod cannot be scheduled elsewhere.
+    /// Set if that node was deleted and the pod cannot be scheduled on another.
     pub(super) stranded: Option<Stranded>,
     /// The broker's internal listener, if it is running.
     pub(super) endpoint: Option<BrokerEndpoint>,

@@ -270,7 +270,7 @@ fn resources(cluster: &Cluster) -> Result<(Amounts, Amounts), String> {
     } = cluster.spec.resources.clone().unwrap_or_default();
     let amount = |field: &str, key: &str, quantity: &Quantity| {
         quantity.amount().ok_or_else(|| {
-            format!("spec.resources.{field}: {key} is {quantity}; give an amount of 0 or more")
+            format!("spec.resources.{field}: {key} is {quantity}; specify an amount of 0 or more")
         })
     };
     for (key, quantity) in &limits {

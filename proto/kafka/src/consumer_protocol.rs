@@ -35,7 +35,7 @@ impl ConsumerProtocolAssignment {
         let mut writer = Writer::new(version, false);
         let wire: &mut dyn Wire = &mut writer;
         wire.field("version", &mut version.clone())?;
-        self.carry(wire)?;
+        self.visit(wire)?;
         Ok(writer.parts().concat().into())
     }
 }

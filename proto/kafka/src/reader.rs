@@ -166,7 +166,7 @@ impl Wire for Reader {
                 let end = mem::replace(&mut self.end, field.end);
                 tagged
                     .value
-                    .carry(self)
+                    .visit(self)
                     .map_err(|error| error.within(tagged.name))?;
                 self.end = end;
             }

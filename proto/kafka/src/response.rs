@@ -9,8 +9,7 @@ use crate::{ApiKey, RequestHeader, Response};
 
 impl Response {
     /// Encodes the response to a request as buffers to send in order. Omits fields that the
-    /// request's version does not
-    /// have.
+    /// request's version does not have.
     ///
     /// # Panics
     ///
@@ -37,7 +36,7 @@ impl Response {
             // An `ApiVersions` client does not know yet whether the header has tagged fields.
             wire.tags(&mut [])?;
         }
-        body.carry(wire)?;
+        body.visit(wire)?;
 
         writer.frame()
     }

@@ -5,7 +5,7 @@ mod malformed;
 mod oracle;
 
 use bytes::{Bytes, BytesMut};
-use kafka_protocol::messages as theirs;
+use kafka_protocol::messages as reference;
 use kafka_protocol::protocol::{Decodable as _, Encodable as _, StrBytes};
 
 use crate::messages::produce::{PartitionProduceResponse, ProduceResponse, TopicProduceResponse};
@@ -13,7 +13,7 @@ use crate::{ApiKey, ErrorCode, Request, RequestError, RequestHeader, Response};
 
 /// Builds a request frame with the header encoder of the kafka-protocol crate.
 fn frame(api: ApiKey, version: i16, body: &[u8]) -> Bytes {
-    let header = theirs::RequestHeader::default()
+    let header = reference::RequestHeader::default()
         .with_request_api_key(api as i16)
         .with_request_api_version(version)
         .with_correlation_id(7)
@@ -30,14 +30,14 @@ fn frame(api: ApiKey, version: i16, body: &[u8]) -> Bytes {
 #[test]
 fn produce_round_trip_does_not_copy_the_batch() {
     let batch = Bytes::from(vec![7; 100_000]);
-    let partition = theirs::produce_request::PartitionProduceData::default()
+    let partition = reference::produce_request::PartitionProduceData::default()
         .with_index(3)
         .with_records(Some(batch));
-    let topic = theirs::produce_request::TopicProduceData::default()
+    let topic = reference::produce_request::TopicProduceData::default()
         .with_name(StrBytes::from_static_str("orders").into())
         .with_partition_data(vec![partition]);
     let mut body = BytesMut::new();
-    theirs::ProduceRequest::default()
+    reference::ProduceRequest::default()
         .with_acks(-1)
         .with_timeout_ms(30_000)
         .with_topic_data(vec![topic])
@@ -78,9 +78,9 @@ fn produce_round_trip_does_not_copy_the_batch() {
     let mut sent = Bytes::from(parts.concat());
     let length = sent.split_to(4);
     assert_eq!(length[..], (sent.len() as i32).to_be_bytes());
-    let response_header = theirs::ResponseHeader::decode(&mut sent, 1).expect("it decodes");
+    let response_header = reference::ResponseHeader::decode(&mut sent, 1).expect("it decodes");
     assert_eq!(response_header.correlation_id, 7);
-    let response = theirs::ProduceResponse::decode(&mut sent, 12).expect("it decodes");
+    let response = reference::ProduceResponse::decode(&mut sent, 12).expect("it decodes");
     assert_eq!(response.responses[0].partition_responses[0].base_offset, 42);
 }
 
@@ -128,8 +128,8 @@ fn unsupported_api_versions_request_gets_the_supported_range() {
         .write(&header)
         .expect("it fits");
     let mut sent = Bytes::from(parts.concat()).slice(4..);
-    theirs::ResponseHeader::decode(&mut sent, 0).expect("its header has no tagged fields");
-    let response = theirs::ApiVersionsResponse::decode(&mut sent, 0).expect("its version is 0");
+    reference::ResponseHeader::decode(&mut sent, 0).expect("its header has no tagged fields");
+    let response = reference::ApiVersionsResponse::decode(&mut sent, 0).expect("its version is 0");
     assert_eq!(response.error_code, ErrorCode::UnsupportedVersion.into());
     let served: Vec<_> = response
         .api_keys

@@ -53,27 +53,27 @@ pub(crate) struct Tagged<'a> {
 /// A value in a message: a number, a list, a struct, or the message itself.
 pub(crate) trait Field {
     /// Decodes the value from `wire`, or encodes it to `wire`.
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError>;
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError>;
 }
 
 impl dyn Wire + '_ {
     /// Visits a struct's field, and adds its name to any error.
     pub(crate) fn field(&mut self, name: &str, value: &mut dyn Field) -> Result<(), CodecError> {
-        value.carry(self).map_err(|error| error.within(name))
+        value.visit(self).map_err(|error| error.within(name))
     }
 }
 
 /// Reads a value.
 pub(crate) fn read<T: Field + Default>(wire: &mut dyn Wire) -> Result<T, CodecError> {
     let mut value = T::default();
-    value.carry(wire)?;
+    value.visit(wire)?;
     Ok(value)
 }
 
 macro_rules! numbers {
     ($($number:ty),*) => {
         $(impl Field for $number {
-            fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+            fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
                 let mut bytes = self.to_be_bytes();
                 wire.fixed(&mut bytes)?;
                 *self = Self::from_be_bytes(bytes);
@@ -86,7 +86,7 @@ macro_rules! numbers {
 numbers!(i8, i16, u16, i32, i64);
 
 impl Field for bool {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let mut byte = [u8::from(*self)];
         wire.fixed(&mut byte)?;
         *self = byte != [0];
@@ -95,7 +95,7 @@ impl Field for bool {
 }
 
 impl Field for Uuid {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let mut bytes = self.into_bytes();
         wire.fixed(&mut bytes)?;
         *self = Uuid::from_bytes(bytes);
@@ -104,19 +104,19 @@ impl Field for Uuid {
 }
 
 impl Field for Option<Str> {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.string(self)
     }
 }
 
 impl Field for Option<Bytes> {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.bytes(self)
     }
 }
 
 impl<T: Field + Default> Field for Option<Vec<T>> {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let count = self.as_ref().map(Vec::len);
         let Some(count) = wire.count(count, size_of::<T>())? else {
             *self = None;
@@ -126,24 +126,24 @@ impl<T: Field + Default> Field for Option<Vec<T>> {
         elements.resize_with(count, T::default);
         elements
             .iter_mut()
-            .try_for_each(|element| element.carry(wire))
+            .try_for_each(|element| element.visit(wire))
     }
 }
 
 impl Field for Str {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         visit_non_nullable(self, wire)
     }
 }
 
 impl Field for Bytes {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         visit_non_nullable(self, wire)
     }
 }
 
 impl<T: Field + Default> Field for Vec<T> {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         visit_non_nullable(self, wire)
     }
 }
@@ -154,7 +154,7 @@ where
     Option<T>: Field,
 {
     let mut nullable = Some(mem::take(value));
-    nullable.carry(wire)?;
+    nullable.visit(wire)?;
     *value = nullable.ok_or_else(|| wire.error(Problem::Null))?;
     Ok(())
 }

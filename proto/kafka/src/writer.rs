@@ -153,7 +153,7 @@ impl Wire for Writer {
             let mut value = Writer::new(self.version, true);
             tagged
                 .value
-                .carry(&mut value)
+                .visit(&mut value)
                 .map_err(|error| error.within(tagged.name))?;
             self.varint(tagged.tag);
             self.varint(value.len() as u32);

@@ -118,7 +118,7 @@ impl<R: BufRead> Scanner<R> {
         Ok(true)
     }
 
-    /// `None` for -1.
+    /// Reads a length. Returns `None` for -1.
     fn length(&mut self) -> Result<Option<usize>, Fault> {
         match self.varint_i32()? {
             -1 => Ok(None),

@@ -25,8 +25,7 @@ pub enum Form {
 
 impl Form {
     /// Parses a value into its number, without checking the range: milliseconds, bytes or a count;
-    /// -1 for unlimited;
-    /// 1 for `true` and 0 for `false`; or the one-based index of a choice.
+    /// -1 for unlimited; 1 for `true` and 0 for `false`; or the one-based index of a choice.
     ///
     /// # Errors
     /// The problem and its fix, phrased to follow the value in a message.
@@ -65,7 +64,7 @@ impl Form {
             .unwrap_or_else(|| number.to_string())
     }
 
-    /// Formats a number so that [`Form::read`] parses it, in the largest unit that divides it:
+    /// Formats a number so that [`Form::parse`] parses it, in the largest unit that divides it:
     /// `7d`, `64MiB`, `forever`.
     pub fn format(self, number: i64) -> String {
         match (self, u64::try_from(number)) {

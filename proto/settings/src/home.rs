@@ -3,11 +3,11 @@
 
 use std::path::{Path, PathBuf};
 
-/// Replaces a leading `~` component with the home directory. A path that exists as written is kept, because a broker
-/// of 0.1.0 may have its data under a directory named `~`.
+/// Replaces a leading `~` component with the home directory. A path that exists as written is kept,
+/// because a 0.1.0 broker may have its data under a directory named `~`.
 ///
 /// # Errors
-/// When the path needs the home directory and that is unknown.
+/// If the path needs the home directory and that is unknown.
 pub fn expand_home(path: impl AsRef<Path>) -> Result<PathBuf, String> {
     let path = path.as_ref();
     if path.starts_with("~") && path.exists() {

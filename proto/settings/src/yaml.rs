@@ -146,8 +146,8 @@ fn decode(bytes: Vec<u8>) -> Result<String, String> {
     })
 }
 
-/// Runs `parser`, which should also reject unknown keys: a no-break space in indentation is valid YAML, as part of the
-/// key. A byte order mark at the start is allowed.
+/// Runs `parser`, which should also reject unknown keys: a no-break space in indentation is valid
+/// YAML, as part of the key. A byte order mark at the start is allowed.
 ///
 /// # Errors
 /// The first artifact whose removal changes the parser's error, or else that error.

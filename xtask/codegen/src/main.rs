@@ -36,7 +36,7 @@ fn repository() -> &'static Path {
     package
         .ancestors()
         .nth(2)
-        .expect("the crate is two folders deep")
+        .expect("the crate is two directories deep")
 }
 
 /// Writes the generated files and removes obsolete ones.

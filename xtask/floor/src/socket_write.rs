@@ -68,7 +68,7 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
     let directory = scratch
         .path()
         .to_str()
-        .context("the folder's name is not UTF-8")?;
+        .context("the directory name is not UTF-8")?;
     let mut arguments = vec!["serve-socket-write", directory];
     arguments.extend(load.sync.then_some("--sync"));
     let server = Server::start(&arguments, server_cpus)?;
@@ -91,7 +91,7 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
         Ok(latency_us)
     });
     for _ in 0..batches {
-        sent.send(Instant::now()).context("the server went away")?;
+        sent.send(Instant::now()).context("the server closed the connection")?;
         sending.write_all(&frame)?;
     }
     drop(sent);

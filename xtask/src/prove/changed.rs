@@ -22,7 +22,7 @@ pub(super) fn paths(revision: &str) -> Result<Vec<PathBuf>> {
         "--",
     ];
     let mut paths = git(&diff)
-        .with_context(|| format!("--changed {revision:?}: give a commit, branch or tag"))?;
+        .with_context(|| format!("--changed {revision:?}: specify a commit, branch or tag"))?;
     paths.extend(git(&["ls-files", "--others", "--exclude-standard", "-z"])?);
     Ok(paths)
 }

@@ -22,7 +22,7 @@ pub enum KeyError {
         /// The given value, truncated to just over the allowed length.
         namespace: String,
     },
-    #[error("the {what} is empty; give any text of at most {max} bytes")]
+    #[error("the {what} is empty; use a non-empty string of at most {max} bytes")]
     Empty { what: &'static str, max: usize },
     #[error("the {what} takes {bytes} bytes, at most {max} are allowed; choose a shorter one")]
     TooLong {

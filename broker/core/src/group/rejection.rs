@@ -81,7 +81,6 @@ pub enum Rejection {
         partition.topic
     )]
     UnknownPartition { partition: PartitionKey },
-    /// The offset's metadata is too long.
     #[error(
         "the offset's metadata takes {bytes} bytes, at most {METADATA_BYTES_MAX} are allowed; shorten it"
     )]
@@ -145,11 +144,12 @@ pub enum Rejection {
     },
     /// The join has no protocol type or no protocols.
     #[error(
-        "protocols: none is given; name a protocol type, and the assignors that the member knows"
+        "protocols: none specified; set a protocol type and the assignors that the member \
+         supports"
     )]
     NoProtocol,
     #[error(
-        "protocols: {count} are given, at most {CLASSIC_PROTOCOLS_MAX} are allowed; name fewer"
+        "protocols: {count} specified, at most {CLASSIC_PROTOCOLS_MAX} are allowed; specify fewer"
     )]
     TooManyProtocols { count: usize },
     /// One member's protocol metadata is too large.
@@ -160,8 +160,9 @@ pub enum Rejection {
     MemberTooLarge { bytes: usize },
     /// The combined protocol metadata of all members is too large.
     #[error(
-        "protocols: with this member those of the group would take {bytes} bytes, at most \
-         {CLASSIC_METADATA_BYTES_MAX} are allowed; use several groups, or name fewer topics"
+        "protocols: with this member, the group's protocol metadata would take {bytes} bytes, \
+         at most {CLASSIC_METADATA_BYTES_MAX} are allowed; use several groups, or subscribe to \
+         fewer topics"
     )]
     MetadataTooLarge { bytes: usize },
     /// The leader's assignments are too large.
@@ -170,9 +171,8 @@ pub enum Rejection {
          groups, or another assignor"
     )]
     AssignmentsTooLarge { bytes: usize },
-    /// The group has reached its member limit.
     #[error(
-        "group {group:?} has {MEMBERS_MAX} members, as many as a group may have; use several groups"
+        "group {group:?} has reached the limit of {MEMBERS_MAX} members; use several groups"
     )]
     TooManyMembers { group: GroupKey },
     /// The coordinator has reached its memory limit.

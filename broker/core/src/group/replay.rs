@@ -20,14 +20,12 @@ pub enum ReplayError {
         /// Base offset of the next batch.
         found: Offset,
     },
-    /// A batch cannot be read.
     #[error("the batch at offset {at} of the groups partition cannot be read: {error}")]
     Batch {
         /// Base offset of the batch.
         at: Offset,
         error: RecordError,
     },
-    /// A record cannot be decoded.
     #[error("record {at} of the groups partition cannot be read: {error}")]
     Record { at: Offset, error: WireError },
 }

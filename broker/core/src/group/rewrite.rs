@@ -1,10 +1,10 @@
 //! Bounds the log: all groups are rewritten periodically, so that earlier records can be deleted.
 //!
 //! Let `G` be the groups' memory use ([`Groups::bytes`](super::state::Groups::bytes); the encoded
-//! form is smaller). A rewrite starts when the log exceeds `log_bytes_rewrite + 3 G`. It writes at
-//! most `G`, and meanwhile other writes add at most as much, plus one step's worth. So the log
-//! never exceeds `log_bytes_rewrite + 5 G` plus the writes of one step. A rewrite interrupted by a
-//! restart starts over, and its records remain until then.
+//! form is smaller). A rewrite starts when the log exceeds `rewrite_threshold_bytes + 3 G`. It
+//! writes at most `G`, and meanwhile other writes add at most as much, plus one step's worth. So
+//! the log never exceeds `rewrite_threshold_bytes + 5 G` plus the writes of one step. A rewrite
+//! interrupted by a restart starts over, and its records remain until then.
 
 use headwater_log::planted::{self, Bug};
 

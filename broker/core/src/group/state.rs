@@ -51,7 +51,6 @@ impl CommittedOffset {
 /// A member's client, used only to describe the group.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Client {
-    /// The client id.
     pub id: String,
     /// The peer address of the connection.
     pub address: String,

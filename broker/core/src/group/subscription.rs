@@ -14,9 +14,8 @@ use crate::names::{TopicName, is_namespace};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SubscriptionError {
     /// Neither topics nor a pattern.
-    #[error("the subscription is empty; name topics, or give a pattern")]
+    #[error("the subscription is empty; specify topics or a pattern")]
     Empty,
-    /// Too many topics by name.
     #[error(
         "the subscription names {got} topics, at most {SUBSCRIPTION_TOPICS_MAX} are allowed; use a \
          pattern"
@@ -31,7 +30,6 @@ pub enum SubscriptionError {
         /// The given value, truncated to just over the allowed length.
         namespace: String,
     },
-    /// The pattern is too long.
     #[error("the pattern takes {bytes} bytes, at most {PATTERN_BYTES_MAX} are allowed")]
     PatternTooLong { bytes: usize },
     /// The pattern is not a valid regular expression.
@@ -214,7 +212,7 @@ mod tests {
         assert_eq!(
             matching(&[], Some("orders")),
             ["orders"],
-            "the whole name counts"
+            "the pattern must match the whole name"
         );
         assert_eq!(matching(&[], Some("bills|orders")), ["bills", "orders"]);
         assert_eq!(

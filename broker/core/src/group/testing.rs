@@ -148,7 +148,7 @@ impl Harness {
                     base_offset: at,
                     batch,
                 } => {
-                    assert_eq!(at, self.log_end(), "a coordinator knows where its log ends");
+                    assert_eq!(at, self.log_end(), "appends must start at the log end");
                     self.log.push(batch.stamped(at, LeaderEpoch(1)));
                 }
                 Output::Response(ticket, result) => {

@@ -325,7 +325,6 @@ pub struct UpdateTopic {
     pub expected_revision: Revision,
     /// The new partition count, which can only grow.
     pub partitions: Option<u32>,
-    /// The new replication factor.
     pub replication_factor: Option<u32>,
     /// The replicas of each added partition, as in [`CreateTopic::assignments`].
     pub assignments: Vec<Vec<BrokerId>>,

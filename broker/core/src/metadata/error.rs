@@ -51,7 +51,7 @@ pub enum MetadataError {
         known: u64,
     },
     /// Metadata already exists where new metadata was to be created.
-    #[error("{} already exists; give an empty data directory", path.display())]
+    #[error("{} already exists; use an empty data directory", path.display())]
     Exists { path: PathBuf },
     /// An earlier write of the metadata or the identity failed, so the state on disk is unknown.
     #[error("the metadata accepts no changes after an earlier I/O error; restart the broker")]

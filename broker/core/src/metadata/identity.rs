@@ -154,7 +154,7 @@ impl Identity {
             if disk.exists(path).map_err(MetadataError::io("stat", path))? {
                 return Err(damaged(
                     0,
-                    format!("the file is missing, but {dir} is there"),
+                    format!("the file is missing, but {dir} exists"),
                 ));
             }
         }
@@ -309,8 +309,8 @@ impl Identity {
     }
 
     /// Completes a registration that the metadata has accepted. Drops earlier incarnations and the
-    /// evidence behind the startup state, including the old boot id and the poison marker. The
-    /// caller must have acted on the startup state before.
+    /// evidence for the startup state, including the old boot id and the poison marker. The caller
+    /// must have acted on the startup state before.
     ///
     /// # Errors
     /// [`MetadataError::Damaged`] if the directory belongs to another broker.

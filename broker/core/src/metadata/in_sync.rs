@@ -59,7 +59,7 @@ pub enum InSyncRejected {
     #[error("broker {broker} holds no replica")]
     NotReplica { broker: BrokerId },
     /// A proposed member is fenced or has re-registered, which invalidates its earlier progress.
-    #[error("broker {broker} is fenced or has started again")]
+    #[error("broker {broker} is fenced or has restarted")]
     NotLive { broker: BrokerId },
     /// A proposed member's replica is offline.
     #[error("the replica on broker {broker} is offline")]

@@ -33,8 +33,8 @@ const UNSUPPORTED: [(&str, &str, &str); 2] = [
     (
         "unclean.leader.election.enable",
         "true",
-        "acknowledged records are never given up automatically; request an unclean election for a \
-         partition that needs one",
+        "acknowledged records are never discarded automatically; request an unclean election \
+         for a partition that needs one",
     ),
 ];
 
@@ -44,7 +44,7 @@ const UNSUPPORTED: [(&str, &str, &str); 2] = [
 pub struct KafkaConfigError {
     /// The key as it was given.
     pub key: String,
-    /// The fault and the remedy, to be read after the key.
+    /// The error and its remedy, phrased to follow the key.
     pub problem: String,
 }
 

@@ -137,13 +137,13 @@ impl fmt::Debug for LocalBackend {
 /// Replays a log into an image.
 fn replay(log: &Contents<'_>) -> Result<Image, MetadataError> {
     if log.format != Format::Standalone {
-        return Err(unreadable("it is the log of several brokers"));
+        return Err(unreadable("it is the log of a multi-broker cluster"));
     }
     let first = &log.snapshot;
     let mut image =
         decode_image(first.frame.message).map_err(|error| decode_error(first, error))?;
     if image.revision().0 != first.frame.number {
-        return Err(first.damaged("the image has another revision than its frame"));
+        return Err(first.damaged("the image's revision differs from its frame number"));
     }
     for entry in &log.entries {
         let command =

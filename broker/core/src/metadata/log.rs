@@ -99,7 +99,7 @@ impl EntryLog {
         }
         for dir in DATA_DIRS {
             if !has_log && exists(disk.as_ref(), dir)? {
-                let detail = format!("the file is missing, but {dir} is there");
+                let detail = format!("the file is missing, but {dir} exists");
                 return Err(damaged(LOG, 0, &detail));
             }
         }

@@ -8,7 +8,6 @@ use crate::reason::{ErrorDetails, Reason};
 /// The reason a command was rejected. A rejected command changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Rejected {
-    /// The cluster has not been formed.
     #[error("the cluster has not been formed yet; form it and try again")]
     NotFormed,
     /// A different cluster has already been formed.
@@ -31,7 +30,6 @@ pub enum Rejected {
         expected: Revision,
         actual: Revision,
     },
-    /// A topic with this name exists.
     #[error("topic {name} exists already")]
     TopicExists { name: TopicName, id: TopicId },
     /// The id belongs to an existing or deleted topic.
@@ -55,7 +53,7 @@ pub enum Rejected {
     PartitionsShrink { current: u32, requested: u32 },
     /// The replication factor exceeds the number of brokers.
     #[error(
-        "replication_factor is {requested}, there are {brokers} brokers; ask for fewer or add brokers"
+        "replication_factor is {requested}, there are {brokers} brokers; lower it or add brokers"
     )]
     NotEnoughBrokers {
         requested: u32,
@@ -94,7 +92,7 @@ pub enum Rejected {
     #[error("broker {broker} may not stop now: {cause}")]
     DisruptionUnsafe {
         broker: BrokerId,
-        /// The obstacle, as text.
+        /// The reason, as text.
         cause: String,
     },
     #[error("there is no broker {broker}")]

@@ -62,13 +62,13 @@ pub enum TierHeadRejected {
     #[error("the leader epoch is {current}; commit under that one", current = current.0)]
     StaleEpoch { current: LeaderEpoch },
     /// The head's parent is not the current head.
-    #[error("the present head is {}; begin again from that one", OptionalNumber(*current))]
+    #[error("the current head is {}; retry from that one", OptionalNumber(*current))]
     WrongParent {
         /// Number of the current head, if any.
         current: Option<u64>,
     },
     /// The head's number is not greater than its parent's.
-    #[error("the number is not above the present head's; take the next free one")]
+    #[error("the number is not above the current head's; use the next free one")]
     NumberNotIncreasing,
     /// The start or end is below the current head's, or the start is after the end.
     #[error("start or end of the head would move back; offsets in the tier only move forward")]

@@ -27,7 +27,7 @@ impl TypedCommand for Command {
 }
 
 macro_rules! typed_commands {
-    ($($command:ident => $applied:ident($answer:ty);)*) => {$(
+    ($($command:ident => $applied:ident($response:ty);)*) => {$(
         impl From<$command> for Command {
             fn from(command: $command) -> Command {
                 Command::$command(command)
@@ -35,9 +35,9 @@ macro_rules! typed_commands {
         }
 
         impl TypedCommand for $command {
-            type Answer = $answer;
+            type Response = $response;
 
-            fn response(applied: Applied) -> $answer {
+            fn response(applied: Applied) -> $response {
                 match applied {
                     Applied::$applied(response) => response,
                     other => unreachable!("{} led to {other:?}", stringify!($command)),

@@ -19,7 +19,7 @@ impl Quorum {
         if term > current {
             self.enter_term(context, term);
         } else if matches!(self.role, Role::Leader(_)) {
-            tracing::error!(%from, term, "two brokers lead the quorum under one term");
+            tracing::error!(%from, term, "two quorum leaders in the same term");
             return false;
         }
         self.become_follower(Some(from));

@@ -36,13 +36,13 @@ impl Log {
     pub(super) fn open(disk: Arc<dyn Disk>) -> Result<(Log, Image), MetadataError> {
         let opened = EntryLog::open(disk, read)?;
         let (file, (snapshot, entries)) =
-            opened.ok_or_else(|| unreadable("there is no log of several brokers"))?;
+            opened.ok_or_else(|| unreadable("there is no quorum log"))?;
         let image = decode_image(&snapshot.image).map_err(decode_error)?;
         let mut log = Log::new(file, &snapshot);
         for (index, entry) in (snapshot.last.index + 1..).zip(entries) {
             if !entry.follows(index, log.last_checksum()) {
                 return Err(unreadable(
-                    "an entry's checksum does not continue the one before",
+                    "an entry's checksum does not chain to the previous entry",
                 ));
             }
             log.push_entry(entry)?;

@@ -1,5 +1,5 @@
-//! Periodic duties: sessions and leases, stepping down, membership changes, and fencing or retiring
-//! brokers.
+//! Periodic maintenance: sessions and leases, stepping down, membership changes, and fencing or
+//! retiring brokers.
 
 use std::collections::BTreeSet;
 
@@ -54,8 +54,8 @@ impl Quorum {
         self.lease_ms = self.session_ms(context).filter(|_| may_renew);
     }
 
-    /// Also checks uncommitted entries. A fenced broker requests unfencing only after it has given
-    /// up its leaderships.
+    /// Also checks uncommitted entries. A fenced broker requests unfencing only after it has
+    /// relinquished its leaderships.
     fn is_unfenced(&self) -> bool {
         let mut pending = (self.applied + 1..).map_while(|index| self.log.entry(index));
         self.image.broker(self.id).is_some_and(|broker| !broker.fenced)
@@ -103,7 +103,8 @@ impl Quorum {
         self.raise_to_safety_level(context);
     }
 
-    /// No request needs [`SAFETY_LEVEL`], so the leader raises it once every broker of several supports it.
+    /// No request needs [`SAFETY_LEVEL`], so the leader raises it once all brokers of a
+    /// multi-broker cluster support it.
     fn raise_to_safety_level(&mut self, context: &Context) {
         let Role::Leader(leader_state) = &mut self.role else {
             return;

@@ -28,7 +28,7 @@ pub(super) enum Body {
     RequestVote {
         last: Position,
         is_pre_vote: bool,
-        /// The leader requested this election, so voters that still hear from it vote too.
+        /// The leader requested this election, so voters grant it even if they have a live leader.
         is_transfer: bool,
     },
     /// The response to a vote request.
@@ -45,7 +45,8 @@ pub(super) enum Body {
     /// The response to an append or snapshot. The sender's log matches the leader's up to
     /// `match_index`. If `is_rejected`, the entries were not appended.
     AppendResponse { match_index: u64, is_rejected: bool },
-    /// The leader asks the receiver to campaign at once. Only for brokers that support feature level 7.
+    /// Instructs the receiver to campaign immediately. Only for brokers that support feature level
+    /// 7.
     TimeoutNow,
 }
 

@@ -17,7 +17,7 @@
 //!
 //! A [`Quorum`] changes only inside [`Quorum::step`], which syncs votes, terms and entries before
 //! it returns its outputs. Every message carries its send time and echoes that of the peer's latest
-//! message, so each broker knows the latest time at which the quorum certainly heard from it
+//! message, so each broker knows the latest of its messages that the quorum certainly received
 //! ([`Status::confirmed_ms`]).
 //!
 //! `docs/format/metadata.md` describes the files. `tests/` runs a cluster on faulty disks and
@@ -360,7 +360,7 @@ impl Quorum {
             Body::InstallSnapshot(snapshot) => {
                 let image = decode_image(&snapshot.image).map_err(decode_error)?;
                 if self.is_foreign(&image) {
-                    tracing::error!(%from, "refused the image of another cluster");
+                    tracing::error!(%from, "rejected a snapshot from another cluster");
                 } else if self.accept_leader(context, from, term) {
                     self.handle_install_snapshot(context, from, &snapshot, image)?;
                 }

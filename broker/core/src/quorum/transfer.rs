@@ -1,5 +1,5 @@
-//! Leadership transfer (section 3.10 of the Raft thesis): the leader stops accepting commands, waits until a voter has its
-//! whole log, and tells that voter to campaign at once.
+//! Leadership transfer (section 3.10 of the Raft thesis): the leader stops accepting commands,
+//! waits until a voter has its whole log, and sends that voter TimeoutNow.
 
 use super::election::Campaign;
 use super::message::Body;

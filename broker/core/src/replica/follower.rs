@@ -177,7 +177,7 @@ impl Follower {
         }
         match truncation::plan(local, &diverged) {
             Err(log_match) => self.log_match = log_match,
-            // It would discard its whole log anyway.
+            // A leaving follower would discard its whole log anyway.
             Ok(_) if self.is_leaving && diverged.epoch.is_none() => {
                 self.log_match = LogMatch::Confirmed;
             }

@@ -74,7 +74,6 @@ pub struct Append {
 /// An input to a replica.
 #[derive(Debug)]
 pub enum Input {
-    /// Append a batch.
     Append(Append),
     /// A produce stream has ended, so its ordering state can be dropped.
     StreamClosed(OrderStream),

@@ -2,7 +2,8 @@
 //!
 //! Kafka accepts any sequence from a producer that a partition does not know, which lets producers
 //! survive a recreated topic. But that also lets a second batch overtake a rejected first one. The
-//! connection sees every batch and rejection in order, so it tells the leader which case applies.
+//! connection sees every batch and rejection in order, so it reports to the leader which case
+//! applies.
 
 /// The position of a batch among its producer's unacknowledged batches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

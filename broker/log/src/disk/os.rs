@@ -333,7 +333,7 @@ mod tests {
         let first = OsDisk::open(dir.path()).unwrap();
         let error = OsDisk::open(dir.path())
             .err()
-            .expect("the second is refused");
+            .expect("the second open is rejected");
         assert_eq!(error.kind(), io::ErrorKind::ResourceBusy);
         assert_eq!(
             error.to_string(),

@@ -263,7 +263,8 @@ fn scan_frames(
     let mut at = HEADER_BYTES;
     while let Some(rest) = bytes.get(at..).filter(|rest| !rest.is_empty()) {
         let Some(header) = frame::parse_header(rest, salt) else {
-            // A needed frame may follow torn, damaged or old data. Its number decides later.
+            // A needed frame may follow torn, damaged or old data. The caller filters frames by
+            // number.
             at += ALIGN_BYTES;
             continue;
         };

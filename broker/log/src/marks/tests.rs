@@ -289,8 +289,8 @@ fn with_both_slots_bad_a_mark_is_lost_until_unreadable_slots_are_cleared() {
         "the owner of the damaged slots is unknown"
     );
 
-    // The engine opens its logs, rewrites their marks, and settles. A crash before that finds
-    // either the loss or the mark.
+    // The engine opens its logs, rewrites their marks, and clears the unreadable slots. Recovery
+    // from a crash before that finds either the loss or the mark.
     disk.record_snapshots();
     write(&store, 2, 70).unwrap();
     store.clear_unreadable().unwrap();
@@ -450,7 +450,7 @@ fn writes_fail_after_a_failed_sync() {
             store.lower(key(0), Offset::ZERO),
             Err(LogError::Failed)
         ));
-        // The next start sees the medium's content, not the page cache's.
+        // The next startup sees the device's contents, not the page cache's.
         let on_device = open(&disk.crash(Survival::Nothing), 1).get(key(0));
         assert_eq!(open(&disk, 1).get(key(0)), on_device, "seed {seed}");
         seen.push(on_device);
@@ -507,7 +507,7 @@ fn slot_of_a_later_version_is_rejected_with_its_file_name() {
     disk.put(&shard_path(0), &bytes);
     let error = MarkStore::open(Arc::new(disk), 1)
         .err()
-        .expect("refused")
+        .expect("the open is rejected")
         .to_string();
     assert!(
         error.contains("marks/shard-0") && error.contains("version 9"),

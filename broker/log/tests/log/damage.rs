@@ -475,7 +475,7 @@ fn damaged_epochs_file_is_rebuilt() {
                 );
                 assert_eq!(log.last_epoch(), Some(LeaderEpoch(406)));
                 let (_, report) = scenario.open(disk, false);
-                assert!(!report.epochs_rebuilt, "once is enough");
+                assert!(!report.epochs_rebuilt, "the rebuilt file is persisted");
             }
         });
     }

@@ -278,7 +278,7 @@ fn no_crash_loses_confirmed_records_or_revives_truncated_ones() {
             }
         }
     }
-    assert!(replayed > 0, "some crash left something to the journal");
+    assert!(replayed > 0, "at least one crash needed a journal replay");
 }
 
 #[test]
@@ -325,7 +325,7 @@ fn a_block_with_a_damaged_first_header_is_read_using_the_second() {
     let disk = history.fixture.disk.crash(Survival::Nothing);
     disk.corrupt(Path::new("journal/shard-0-0"), 9, 1);
     disk.corrupt(Path::new("journal/shard-0-1"), 9, 1);
-    let found = recover(disk, &history.expected, "both first heads");
+    let found = recover(disk, &history.expected, "both first headers");
     assert!(found.iter().all(|values| values.len() == 9));
 }
 
@@ -344,7 +344,7 @@ fn records_that_look_like_journal_frames_are_not_replayed() {
     let crc = crc32c::crc32c(&bytes[2048 + 4..2048 + 64]);
     bytes[2048..2052].copy_from_slice(&crc.to_le_bytes());
     disk.put(path, &bytes);
-    let found = recover(disk, &history.expected, "a frame of somebody else");
+    let found = recover(disk, &history.expected, "a frame of another journal");
     assert!(found.iter().all(|values| values.len() == 6));
 }
 
@@ -525,7 +525,7 @@ fn checkpointed_frames_do_not_revive_records_that_are_truncated_later() {
     history.checkpoint(true);
     history.truncate(0, 3);
     let disk = history.fixture.disk.crash(Survival::Nothing);
-    let found = recover(disk, &history.expected, "cut behind a checkpoint");
+    let found = recover(disk, &history.expected, "truncated after a checkpoint");
     assert_eq!(found[0], [(0, 0), (1, 1), (2, 2)]);
 }
 

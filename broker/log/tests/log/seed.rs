@@ -159,11 +159,11 @@ fn an_inconsistent_seed_is_rejected_before_anything_is_written() {
         error.to_string()
     };
     let message = rejected(|seed| seed.log_start = Offset::new(901));
-    assert!(message.ends_with("cannot be seeded: log start 901 lies above end 900"));
+    assert!(message.ends_with("cannot be seeded: log start 901 is above the log end 900"));
     rejected(|seed| seed.epochs.reverse());
     rejected(|seed| seed.epochs.push((LeaderEpoch(4), Offset::new(600))));
     let message = rejected(|seed| seed.epochs.push((LeaderEpoch(9), Offset::new(901))));
-    assert!(message.contains("leader epoch 9 begins at 901"));
+    assert!(message.contains("leader epoch 9 starts at 901"));
     rejected(|seed| seed.producers = Some(b"no state".to_vec()));
 }
 

@@ -5,7 +5,7 @@
 //! covers several codes.
 
 use headwater_core::group::classic::{
-    Caller, Join, Joined, LeavingMember, Request as ClassicRequest, Response as ClassicAnswer,
+    Caller, Join, Joined, LeavingMember, Request as ClassicRequest, Response as ClassicResponse,
     Sync, Synced,
 };
 use headwater_core::group::limits::MEMBER_ID_BYTES_MAX;
@@ -40,8 +40,8 @@ impl Broker {
         let join = Box::new(join);
         let request = ClassicRequest::Join { join, new_id };
         match self.wait_for_classic(principal, group, request).await? {
-            ClassicAnswer::MemberIdRequired(id) => Ok(ClassicJoin::MemberIdRequired(id)),
-            ClassicAnswer::Joined(joined) => Ok(ClassicJoin::Joined(joined)),
+            ClassicResponse::MemberIdRequired(id) => Ok(ClassicJoin::MemberIdRequired(id)),
+            ClassicResponse::Joined(joined) => Ok(ClassicJoin::Joined(joined)),
             other => unreachable!("unexpected response to a join: {other:?}"),
         }
     }
@@ -56,7 +56,7 @@ impl Broker {
     ) -> Result<Synced, BrokerError> {
         let request = ClassicRequest::Sync(Box::new(sync));
         match self.wait_for_classic(principal, group, request).await? {
-            ClassicAnswer::Synced(synced) => Ok(synced),
+            ClassicResponse::Synced(synced) => Ok(synced),
             other => unreachable!("unexpected response to a sync: {other:?}"),
         }
     }
@@ -83,7 +83,7 @@ impl Broker {
     ) -> Result<Vec<Result<(), Rejection>>, BrokerError> {
         let request = ClassicRequest::Leave(members);
         match self.classic_request(principal, group, request).await? {
-            ClassicAnswer::Left(results) => Ok(results),
+            ClassicResponse::Left(results) => Ok(results),
             other => unreachable!("unexpected response to a leave: {other:?}"),
         }
     }
@@ -98,7 +98,7 @@ impl Broker {
     ) -> Result<Vec<Result<(), Rejection>>, BrokerError> {
         let request = ClassicRequest::Commit { caller, offsets };
         match self.classic_request(principal, group, request).await? {
-            ClassicAnswer::Committed(results) => Ok(results),
+            ClassicResponse::Committed(results) => Ok(results),
             other => unreachable!("unexpected response to a commit: {other:?}"),
         }
     }
@@ -110,7 +110,7 @@ impl Broker {
         principal: &Principal,
         group: &GroupKey,
         request: ClassicRequest,
-    ) -> Result<ClassicAnswer, BrokerError> {
+    ) -> Result<ClassicResponse, BrokerError> {
         let mut draining = self.draining();
         tokio::select! {
             biased;
@@ -124,7 +124,7 @@ impl Broker {
         principal: &Principal,
         group: &GroupKey,
         request: ClassicRequest,
-    ) -> Result<ClassicAnswer, BrokerError> {
+    ) -> Result<ClassicResponse, BrokerError> {
         let request = Request::Classic(request);
         match self.group_request(principal, group, request).await? {
             Response::Classic(response) => Ok(response),

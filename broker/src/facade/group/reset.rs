@@ -88,7 +88,7 @@ impl Broker {
                 Ok(self.resolve_at(partition, position).await?.offset)
             }
             (ResetTo::Shift(_), None) => {
-                let message = "the group has no offset in this partition; give a position";
+                let message = "the group has no offset in this partition; specify a position";
                 Err(BrokerError::invalid("shift", message))
             }
             (ResetTo::Shift(by), Some(from)) => {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use headwater_core::ids::BrokerId;
-use headwater_core::metadata::{AdminState, Broker as Registered, Image, Partition, Topic};
+use headwater_core::metadata::{AdminState, Broker as BrokerRecord, Image, Partition, Topic};
 
 use super::Broker;
 use crate::findings::{Finding, FindingReason as Reason};
@@ -57,7 +57,7 @@ fn is_down(image: &Image, id: BrokerId) -> bool {
     image.broker(id).is_none_or(|broker| broker.fenced)
 }
 
-fn fenced(broker: &Registered) -> Finding {
+fn fenced(broker: &BrokerRecord) -> Finding {
     let message = format!(
         "broker {} is down, unreachable or still starting, and leads no partitions",
         broker.id
@@ -65,7 +65,7 @@ fn fenced(broker: &Registered) -> Finding {
     Finding::new(Reason::BrokerFenced, &broker.node_name, message)
 }
 
-fn impaired(broker: &Registered) -> Option<Finding> {
+fn impaired(broker: &BrokerRecord) -> Option<Finding> {
     let cause = broker
         .impairment
         .filter(|it| it.is_active() && !broker.fenced)?;
@@ -77,8 +77,8 @@ fn impaired(broker: &Registered) -> Option<Finding> {
     ))
 }
 
-fn drained(image: &Image, broker: &Registered) -> Option<Finding> {
-    let Registered { id, replicas, .. } = broker;
+fn drained(image: &Image, broker: &BrokerRecord) -> Option<Finding> {
+    let BrokerRecord { id, replicas, .. } = broker;
     let finding = |message| Finding::new(Reason::BrokerDrained, &broker.node_name, message);
     match broker.admin_state {
         AdminState::Active => None,

@@ -218,7 +218,7 @@ fn fetched_partition(data: v1::PartitionData, entry: &FetchEntry) -> FetchedPart
 fn remote_error(error: v1::Error, requested: Position) -> BrokerError {
     let detail = |name: &str| error.metadata.get(name);
     let offset = |name: &str| Offset::from_i64(detail(name)?.parse().ok()?);
-    let reason = Reason::of_name(&error.reason).unwrap_or(Reason::ReadFailed);
+    let reason = Reason::from_name(&error.reason).unwrap_or(Reason::ReadFailed);
     if let (Reason::OffsetOutOfRange, Some(start), Some(end), Position::Offset(requested)) = (
         reason,
         offset("log_start_offset"),

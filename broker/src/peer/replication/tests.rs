@@ -101,7 +101,7 @@ fn a_deposed_leaders_divergent_records_are_truncated() {
     for _ in 0..4 {
         nodes.run(deposed.append(key(0), Acks::Leader, 20)).unwrap();
     }
-    // The old leader is cut off from the quorum in both directions.
+    // The old leader is partitioned from the quorum in both directions.
     let fenced = peer(&image, deposed.id);
     image.apply(&Command::FenceBroker(fenced)).unwrap();
     leader.reconcile(&image);

@@ -13,7 +13,7 @@ use super::credentials::Credentials;
 use super::url::StoreUrl;
 
 /// Builds an opendal operator without layers. Errors that concern the store itself, and not an
-/// object, have a [`headwater_tier::store::Verdict`] as their source.
+/// object, have a [`headwater_tier::store::StoreFault`] as their source.
 pub(super) fn operator(
     url: &StoreUrl,
     credentials: Option<&Credentials>,

@@ -79,7 +79,7 @@ async fn the_default_location_is_inside_the_data_directory() {
 fn a_tier_shares_the_disk_if_it_is_on_the_same_file_system() {
     let dir = tempfile::tempdir().unwrap();
     let shares = |url: &str| shares_disk(url, dir.path());
-    assert!(shares("fs:"), "a folder of the data directory");
+    assert!(shares("fs:"), "a subdirectory of the data directory");
     let sibling = tempfile::tempdir_in(dir.path()).unwrap();
     assert!(shares(&format!("fs://{}", sibling.path().display())));
     // A kernel file system that is not on any disk.

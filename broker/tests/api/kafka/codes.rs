@@ -141,6 +141,6 @@ async fn a_member_waiting_on_a_stopping_broker_is_sent_to_find_another_coordinat
 #[tokio::test]
 async fn deleting_offsets_of_an_unknown_group_fails_as_a_whole() {
     let (_harness, mut kafka) = start(&[]).await;
-    let request = OffsetDeleteRequest::default().with_group_id(GroupId("nobody".into()));
+    let request = OffsetDeleteRequest::default().with_group_id(GroupId("unknown-group".into()));
     assert_eq!(kafka.call(0, &request).await.error_code, GROUP_ID_NOT_FOUND);
 }

@@ -109,7 +109,7 @@ async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_
     assert!(error.contains(&holder.to_string()), "{error}");
     release(options(holder)).await.unwrap();
     let mut old = old.restart_with_overrides(&bucket, short_gc).await;
-    WAIT.until("the garbage goes", async || {
+    WAIT.until("the garbage is deleted", async || {
         let remaining = bucket.keys(&segment_prefix(&kept));
         bucket.keys(&format!("{cluster}/{gone}/")).is_empty()
             && before[0].iter().any(|key| !remaining.contains(key))

@@ -153,7 +153,7 @@ async fn cold_readers_stay_within_their_share_of_the_memory() {
     tokio::time::sleep(Duration::from_secs(3)).await;
     let share = (FETCH_BYTES / COLD_BUDGET_DIVISOR) as f64;
     let is_within_share = async || (1.0..=share).contains(&harness.metric(HELD).await);
-    WAIT.until("they hold some of their part", is_within_share)
+    WAIT.until("the readers hold some of their share", is_within_share)
         .await;
     for _ in 0..3 {
         let held = harness.metric(HELD).await;
@@ -179,7 +179,7 @@ async fn cold_readers_stay_within_their_share_of_the_memory() {
         let held = harness.metric(HELD).await;
         assert!(held <= FETCH_BYTES as f64, "{held}");
     }
-    WAIT.until("all is given back", async || {
+    WAIT.until("all memory is released", async || {
         harness.metric(HELD).await == 0.0
     })
     .await;

@@ -138,7 +138,7 @@ async fn old_upload_backlog_is_a_finding_and_in_the_metrics_until_uploaded() {
     let (segments, bytes) = (part.backlog_segments, part.backlog_bytes);
     assert!(segments >= 2, "{part:?}");
     let words = format!("{segments} sealed segments");
-    WAIT.until("the finding of all that waits", async || {
+    WAIT.until("the finding covers the whole backlog", async || {
         let finding = harness.finding("TIER_BACKLOG").await;
         finding.is_some_and(|finding| finding.message.starts_with(&words))
     })
@@ -150,7 +150,7 @@ async fn old_upload_backlog_is_a_finding_and_in_the_metrics_until_uploaded() {
     ];
     harness.assert_metrics(&waiting).await;
     let old = TOLERATED.as_secs_f64() + 2.0;
-    WAIT.until("they grow old", async || {
+    WAIT.until("the backlog age rises", async || {
         harness.metric("headwater_tier_backlog_age_seconds").await >= old
     })
     .await;
@@ -178,7 +178,7 @@ async fn tier_becomes_reachable_again_after_a_failed_read_without_traffic() {
     let cold = harness.fetch("t", 0, earliest()).await.unwrap();
     assert_eq!(cold.error.unwrap().reason, "TIER_UNAVAILABLE");
     bucket.server.clear_faults();
-    WAIT.until("it is well again, with nobody reading", async || {
+    WAIT.until("the tier is reachable again without reads", async || {
         let request = v1::GetTierStatusRequest::default();
         let status = harness.tier.get_tier_status(request).await.unwrap();
         status.into_inner().tier.unwrap().reachable

@@ -43,7 +43,7 @@ async fn check_outage(fault_kind: FaultKind) {
     assert_hot_path_works(&mut harness, "t", 300).await;
     let requested_at = Instant::now();
     let cold = harness.fetch("t", 0, earliest()).await.unwrap();
-    let error = cold.error.expect("nothing of it can be had");
+    let error = cold.error.expect("the tier is unavailable");
     assert_eq!(
         error.reason, "TIER_UNAVAILABLE",
         "{fault_kind:?}: {error:?}"

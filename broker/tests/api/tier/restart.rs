@@ -60,7 +60,7 @@ pub(super) fn serve(
         .unwrap();
     // Drain stderr, or the broker would block on a full pipe.
     std::thread::spawn(move || lines.for_each(drop));
-    let (_, address) = line.split_once("client=").expect("it says where");
+    let (_, address) = line.split_once("client=").expect("it logs its address");
     let address = address.split_whitespace().next().unwrap();
     (child, format!("http://{address}"))
 }
@@ -166,7 +166,7 @@ async fn broker_without_its_tier_reports_it_and_drops_no_more_local_copies() {
     assert!(remaining() > 0);
     let mut harness = bucket.restart(harness).await;
     assert_eq!(harness.values("t", 0).await, values(0..900));
-    WAIT.until("objects of what was deleted go", async || remaining() == 0)
+    WAIT.until("the deleted topic's objects are removed", async || remaining() == 0)
         .await;
     assert_eq!(harness.finding("TIER_NOT_CONFIGURED").await, None);
     harness.broker.stop().await.unwrap();

@@ -41,7 +41,7 @@ async fn retention_counts_disk_and_tier_and_objects_are_deleted_after_the_grace(
     let kept = part.tiered_bytes + part.local_bytes;
     assert!(kept >= 6 * SEGMENT_BYTES, "{part:?}");
     assert_eq!(harness.values("t", 0).await, values(start as usize..900));
-    WAIT.until("the objects go", async || bucket.segments().len() <= 7)
+    WAIT.until("the objects are deleted", async || bucket.segments().len() <= 7)
         .await;
     assert!(before > 10);
     let deleted = before - bucket.segments().len();
@@ -52,7 +52,7 @@ async fn retention_counts_disk_and_tier_and_objects_are_deleted_after_the_grace(
     // The remaining objects are all referenced, and manifests do not accumulate.
     assert_eq!(harness.verify(true).await.0, []);
     assert_eq!(harness.values("t", 0).await, values(start as usize..900));
-    WAIT.until("old manifests go", async || {
+    WAIT.until("old manifests are deleted", async || {
         let keys = bucket.server.keys().into_iter();
         keys.filter(|key| key.contains("/manifest/")).count() <= 2
     })
@@ -63,7 +63,7 @@ async fn retention_counts_disk_and_tier_and_objects_are_deleted_after_the_grace(
         ..v1::TopicConfig::default()
     };
     harness.configure("t", age).await;
-    WAIT.until("all goes by age", async || {
+    WAIT.until("time retention deletes everything", async || {
         harness.tier_of("t").await[0].log_start_offset >= 840
     })
     .await;
@@ -112,13 +112,13 @@ async fn deleted_topic_leaves_no_objects_and_its_marker_is_removed_after_them() 
             .count()
     };
     let deleted = Instant::now();
-    WAIT.until("the objects go", async || {
+    WAIT.until("the objects are deleted", async || {
         deleted_topic_objects(&bucket) == 0
     })
     .await;
     // An upload that was in flight during the deletion arrives late, and is deleted too.
     assert!(deleted.elapsed() < Duration::from_secs(20));
-    WAIT.until("the tombstone goes", async || {
+    WAIT.until("the deleted topic's marker is removed", async || {
         harness.broker.image().deleted_topics().count() == 0
     })
     .await;

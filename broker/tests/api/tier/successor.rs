@@ -53,7 +53,7 @@ fn copy_all(from: &Path, to: &Path) {
 
 /// Asserts that a superseded broker uploads nothing, and serves new records from its disk.
 async fn assert_superseded(bucket: &Bucket, harness: &mut Harness) {
-    WAIT.until("it finds the other one", async || {
+    WAIT.until("it detects the other broker", async || {
         harness.finding("TIER_SUPERSEDED").await.is_some()
     })
     .await;
@@ -90,7 +90,7 @@ async fn broker_yields_the_tier_to_a_later_one_on_a_copy_of_its_directory() {
     WAIT.until("it owns the tier", async || bucket.owners() == 3)
         .await;
     // It notices within a minute, and before it commits a head or deletes anything.
-    WAIT.until("it looks", async || {
+    WAIT.until("it detects its successor", async || {
         original.fill("t", 0, 200..300).await;
         tokio::time::sleep(Duration::from_secs(1)).await;
         original.finding("TIER_SUPERSEDED").await.is_some()

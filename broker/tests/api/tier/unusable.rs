@@ -36,7 +36,7 @@ async fn check_serves_existing_data(fault_kind: FaultKind) {
     }
     assert_hot_path_works(&mut harness, "t", 300).await;
     bucket.server.clear_faults();
-    WAIT.until("it is found to be well again", async || {
+    WAIT.until("the finding is cleared", async || {
         harness.finding("TIER_UNUSABLE").await.is_none()
     })
     .await;
@@ -84,7 +84,7 @@ async fn bucket_deleted_under_a_running_broker_is_a_finding_until_it_is_back() {
     assert!(finding.message.contains("NoSuchBucket"), "{finding:?}");
     bucket.server.clear_faults();
     harness.settle("t").await;
-    WAIT.until("its end", async || {
+    WAIT.until("the finding is cleared", async || {
         harness.finding("TIER_UNUSABLE").await.is_none()
     })
     .await;

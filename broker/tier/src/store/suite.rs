@@ -179,7 +179,7 @@ async fn exactly_one_concurrent_put_wins(store: &dyn Store) {
     let mut winner = None;
     for (result, bytes) in results.into_iter().zip(bytes) {
         match result {
-            Ok(()) => assert!(winner.replace(bytes).is_none(), "two got the key"),
+            Ok(()) => assert!(winner.replace(bytes).is_none(), "two puts took the same key"),
             // The store may also ask the losers to retry.
             Err(error) => assert!(error.kind == StoreErrorKind::Exists || error.is_transient()),
         }
@@ -190,14 +190,14 @@ async fn exactly_one_concurrent_put_wins(store: &dyn Store) {
 
 async fn a_missing_object_is_not_found(store: &dyn Store) {
     put(store, "a/b/c").await;
-    for key in ["absent", "a/absent", "no/folder", "a/b", "a"] {
+    for key in ["absent", "a/absent", "no/directory", "a/b", "a"] {
         let not_found = Some(StoreErrorKind::NotFound);
         assert_eq!(kind(store.stat(key).await), not_found, "stat {key}");
         assert_eq!(kind(store.read(key, 0..1).await), not_found, "read {key}");
         store.delete(key).await.unwrap();
     }
     assert_eq!(keys(store, "", None, 10).await, ["a/b/c"]);
-    assert!(keys(store, "no/folder/", None, 10).await.is_empty());
+    assert!(keys(store, "no/directory/", None, 10).await.is_empty());
 }
 
 async fn a_deleted_object_is_gone_and_its_neighbours_are_not(store: &dyn Store) {

@@ -108,13 +108,13 @@ fn held_cluster_can_still_upload_and_read() {
 #[test]
 fn hold_without_a_cluster_id_is_honored() {
     let mut fixture = with_garbage();
-    let key = format!("{CLUSTER}/hold-somebody");
+    let key = format!("{CLUSTER}/hold-unknown");
     block_on(fixture.tier.store().put_if_absent(&key, Bytes::new())).unwrap();
     let watch = fixture.watch();
     let report = collect_garbage(&mut fixture, &watch).unwrap();
     assert_eq!((report.deleted, report.held), (0, 3));
     let holds = block_on(fixture.tier.holds(CLUSTER)).unwrap();
-    assert_eq!(holds[0].holder, "somebody");
+    assert_eq!(holds[0].holder, "unknown");
     assert!(holds[0].since_ms.is_some());
 }
 

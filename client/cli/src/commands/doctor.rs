@@ -305,7 +305,7 @@ async fn fetch(client: &Client, topic: &str, timeout: Duration) -> Outcome<((), 
     let mut consumer = consumer.build().await.map_err(failed)?;
     let batch = tokio::time::timeout(timeout, consumer.next_batch()).await;
     let timed_out =
-        Failure::new("nothing came back").why(format!("nothing came within {timeout:?}"));
+        Failure::new("no record received").why(format!("no record received within {timeout:?}"));
     let batch = batch.map_err(|_| timed_out)?.map_err(failed)?;
     let values = batch
         .iter()
@@ -315,7 +315,7 @@ async fn fetch(client: &Client, topic: &str, timeout: Duration) -> Outcome<((), 
         Some(value) if value.as_ref() == b"headwater doctor" => {
             Ok(((), "the same record read back".to_owned()))
         }
-        other => Err(Failure::new("not what was written").why(format!("it read {other:?}"))),
+        other => Err(Failure::new("the record read differs from the one written").why(format!("it read {other:?}"))),
     }
 }
 

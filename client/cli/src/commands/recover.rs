@@ -49,7 +49,7 @@ pub(crate) async fn run(args: Args, session: &Session) -> Outcome {
         let note = "nothing to recover: this broker is the only voter; start it";
         session.ui.note(note);
     } else if !args.confirm.dry_run {
-        let prompt = "give up all other brokers permanently, with the records that only they hold?";
+        let prompt = "abandon all other brokers permanently, with the records that only they hold?";
         session.ui.confirm(prompt, args.confirm.yes)?;
         recovery.apply().map_err(failed)?;
         let backup = view.0.backup_dir.display();

@@ -130,7 +130,7 @@ async fn serve(listener: TcpListener, router: Arc<Router>) {
 }
 
 async fn handle_connection(router: Arc<Router>, local: TcpStream) {
-    // A failure only slows down small requests.
+    // An error here is harmless: it only slows down small requests.
     let _ = local.set_nodelay(true);
     match router.tunnel().await {
         Ok((pod, tunnel)) => {
@@ -189,8 +189,8 @@ impl Router {
         Err(last.expect("there was at least one ready pod"))
     }
 
-    /// Kubernetes lists a dead or frozen broker as ready until its probes fail, so require a
-    /// response from the broker first.
+    /// Opens a connection only if the broker responds. Kubernetes lists a dead or frozen broker as
+    /// ready until its probes fail.
     async fn open_if_alive(&self, pod: &ReadyPod) -> Result<PodConnection, ApiError> {
         let mut grpc = self.open(pod, CLIENT_PORT).await?;
         grpc.wait_for_broker().await?;

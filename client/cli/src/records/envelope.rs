@@ -115,7 +115,7 @@ fn decode_base64<E: Error>(text: Cow<'_, str>) -> Result<Option<Bytes>, E> {
     Ok(Some(bytes.into()))
 }
 
-/// Milliseconds since 1970, or a time with an offset or a zone.
+/// Parses a timestamp: milliseconds since the epoch, or a time with an offset or a zone.
 fn timestamp<E: Error>(raw: &RawValue) -> Result<Option<i64>, E> {
     if raw.get() == "null" {
         return Ok(None);

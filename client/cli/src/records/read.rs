@@ -30,7 +30,8 @@ pub(crate) struct ReadPlan {
 }
 
 impl ReadPlan {
-    /// The end time of a following read, in milliseconds since the epoch. It may be in the past.
+    /// The end time of a read with `--follow`, in milliseconds since the epoch. It may be in the
+    /// past.
     fn follow_until_ms(&self) -> Option<i64> {
         match self.until {
             Some(EndPosition::Time(until_ms)) if self.follow => Some(until_ms),
@@ -170,7 +171,7 @@ async fn read_newest(
         .why(format!(
             "the newest records are gathered in memory, at most {LAST_RECORDS_MAX}"
         ))
-        .fix("read one partition with -p, or give a time with --from @-1h"));
+        .fix("read one partition with -p, or pass a time with --from @-1h"));
     }
     let mut buffered = RecordBuffer::default();
     let bounded = ReadPlan {

@@ -16,7 +16,7 @@ use crate::ui::Paint;
 pub(crate) enum RecordFormat {
     /// The value only.
     Text,
-    /// Time, position, key and value, for people.
+    /// Time, position, key and value, in human-readable form.
     Pretty,
     /// A JSON object with all fields.
     Json,

@@ -153,7 +153,7 @@ fn execute(page: &str, endpoint: &str) {
         .collect();
     assert!(!commands.is_empty(), "{page} has no commands to run");
     let program = program();
-    let directory = Path::new(program.get_program()).parent().expect("a folder");
+    let directory = Path::new(program.get_program()).parent().expect("a directory");
     let variables = || {
         program
             .get_envs()
@@ -207,7 +207,7 @@ fn commands(page: &str) -> Vec<DocumentedCommand> {
 /// The Markdown files below a directory, which is empty or ends with a slash.
 fn pages(directory: &str) -> Vec<String> {
     let mut paths = Vec::new();
-    for entry in fs::read_dir(Path::new(ROOT).join(directory)).expect("a folder") {
+    for entry in fs::read_dir(Path::new(ROOT).join(directory)).expect("a directory") {
         let entry = entry.expect("an entry");
         let name = entry.file_name().to_string_lossy().into_owned();
         if name.starts_with('.') || name == "target" || name == "node_modules" {

@@ -366,7 +366,7 @@ impl LineClient {
     fn request(&mut self, text: &str) -> String {
         writeln!(self.0.get_mut(), "{text}").expect("it is open");
         let mut response = String::new();
-        self.0.read_line(&mut response).expect("it answers");
+        self.0.read_line(&mut response).expect("it responds");
         response.trim_end().to_owned()
     }
 
@@ -443,7 +443,7 @@ fn a_forwarded_port_waits_for_a_broker_that_restarts() {
         Some("no broker of Cluster shop/demo is ready: demo-0 is not ready; waiting")
     );
     READY.store(true, Ordering::SeqCst);
-    let forwards = stderr.next().expect("it goes on");
+    let forwards = stderr.next().expect("it prints another line");
     assert!(forwards.starts_with("forwarding localhost:"), "{forwards}");
     child.kill().expect("it runs");
     child.wait().expect("it ends");

@@ -61,7 +61,7 @@ impl FakeBroker {
     }
 
     fn tiering(&self) -> Option<bool> {
-        self.shared.config.lock().expect("nobody panicked").tiering
+        self.shared.config.lock().expect("the lock is not poisoned").tiering
     }
 }
 
@@ -116,7 +116,7 @@ impl TierService for Shared {
         &self,
         request: Request<v1::VerifyTierRequest>,
     ) -> Result<Response<Self::VerifyTierStream>, Status> {
-        let mut verified = self.verified.lock().expect("nobody panicked");
+        let mut verified = self.verified.lock().expect("the lock is not poisoned");
         verified.push(request.into_inner());
         let response = |event: &Event| {
             let event = Some(event.clone());
@@ -149,7 +149,7 @@ impl TopicService for Shared {
         &self,
         _request: Request<v1::GetTopicRequest>,
     ) -> Result<Response<v1::GetTopicResponse>, Status> {
-        let config = *self.config.lock().expect("nobody panicked");
+        let config = *self.config.lock().expect("the lock is not poisoned");
         let topic = Some(self.topic(config));
         Ok(Response::new(v1::GetTopicResponse { topic }))
     }
@@ -166,7 +166,7 @@ impl TopicService for Shared {
         );
         let config = wanted.config.unwrap_or_default();
         if !request.validate_only {
-            *self.config.lock().expect("nobody panicked") = config;
+            *self.config.lock().expect("the lock is not poisoned") = config;
         }
         let topic = Some(self.topic(config));
         Ok(Response::new(v1::UpdateTopicResponse { topic }))
@@ -257,7 +257,7 @@ fn verify_exits_with_0_if_intact_and_1_on_a_problem() {
         .shared
         .verified
         .lock()
-        .expect("nobody panicked")
+        .expect("the lock is not poisoned")
         .clone();
     assert_eq!(requests[0].topics, ["orders"]);
     assert!(!requests[0].checksums);

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::{Stream, StreamExt as _};
 use headwater_proto::v1;
-use headwater_proto::v1::consume_response::Message as Joined;
+use headwater_proto::v1::consume_response::Message as ConsumeMessage;
 use headwater_proto::v1::consumer_service_server::ConsumerService;
 use headwater_proto::v1::position::Position;
 use headwater_proto::v1::subscribe_response::Message;
@@ -80,8 +80,8 @@ impl ConsumerService for Consumer {
             ..v1::ConsumeOpened::default()
         };
         let first = [
-            response(Joined::Opened(opened)),
-            response(Joined::Assignment(v1::ConsumeAssignment::default())),
+            response(ConsumeMessage::Opened(opened)),
+            response(ConsumeMessage::Assignment(v1::ConsumeAssignment::default())),
         ];
         // Ends when the member leaves.
         let requests = request.into_inner().take_while(|request| {
@@ -93,7 +93,7 @@ impl ConsumerService for Consumer {
             };
             std::future::ready(!request.as_ref().is_ok_and(is_leave))
         });
-        let heartbeat = move |_| response(Joined::Heartbeat(v1::SubscribeHeartbeat::default()));
+        let heartbeat = move |_| response(ConsumeMessage::Heartbeat(v1::SubscribeHeartbeat::default()));
         let responses = futures::stream::iter(first).chain(requests.map(heartbeat));
         Ok(Response::new(Box::pin(responses)))
     }

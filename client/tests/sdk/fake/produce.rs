@@ -253,7 +253,7 @@ impl StreamHandler {
     fn disconnect(&self) -> bool {
         let _ = self
             .sender
-            .send(Err(Status::unavailable("the fake cuts the stream")));
+            .send(Err(Status::unavailable("the fake ends the stream")));
         false
     }
 }

@@ -188,8 +188,8 @@ fn block_on_with_timeout(work: impl Future<Output = Result<()>>) -> Result<()> {
     })
 }
 
-fn to_strings(to_strings: &[&str]) -> Vec<String> {
-    to_strings.iter().map(ToString::to_string).collect()
+fn to_strings(words: &[&str]) -> Vec<String> {
+    words.iter().map(ToString::to_string).collect()
 }
 
 fn record_arguments(records: Records) -> Vec<String> {

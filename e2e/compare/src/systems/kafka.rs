@@ -103,7 +103,7 @@ impl Node {
                  share.coordinator.state.topic.replication.factor={nodes}\n\
                  share.coordinator.state.topic.min.isr=1\n\
                  group.initial.rebalance.delay.ms=0\n\
-                 # Deleted topics must not lie on the disk for the rest of the run.\n\
+                 # Deleted topics must not stay on the disk for the rest of the run.\n\
                  log.segment.delete.delay.ms=1000\n"
             ),
         )?;

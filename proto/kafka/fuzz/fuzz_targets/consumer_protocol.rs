@@ -1,4 +1,5 @@
-//! The subscriptions and assignments that members of a group send inside of their requests.
+//! Fuzzes the decoding of the subscriptions and assignments that group members embed in their
+//! requests.
 #![no_main]
 
 use bytes::Bytes;

@@ -15,7 +15,7 @@ pub struct AlterConfigsRequest {
 }
 
 impl Field for AlterConfigsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("resources", &mut self.resources)?;
         wire.field("validate_only", &mut self.validate_only)?;
         wire.tags(&mut [])
@@ -34,7 +34,7 @@ pub struct AlterConfigsResource {
 }
 
 impl Field for AlterConfigsResource {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("resource_type", &mut self.resource_type)?;
         wire.field("resource_name", &mut self.resource_name)?;
         wire.field("configs", &mut self.configs)?;
@@ -52,7 +52,7 @@ pub struct AlterableConfig {
 }
 
 impl Field for AlterableConfig {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("value", &mut self.value)?;
         wire.tags(&mut [])
@@ -70,7 +70,7 @@ pub struct AlterConfigsResponse {
 }
 
 impl Field for AlterConfigsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("responses", &mut self.responses)?;
         wire.tags(&mut [])
@@ -91,7 +91,7 @@ pub struct AlterConfigsResourceResponse {
 }
 
 impl Field for AlterConfigsResourceResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;
         wire.field("resource_type", &mut self.resource_type)?;

@@ -28,7 +28,7 @@ impl Default for AlterPartitionReassignmentsRequest {
 }
 
 impl Field for AlterPartitionReassignmentsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("timeout_ms", &mut self.timeout_ms)?;
         if version >= 1 {
@@ -52,7 +52,7 @@ pub struct ReassignableTopic {
 }
 
 impl Field for ReassignableTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -70,7 +70,7 @@ pub struct ReassignablePartition {
 }
 
 impl Field for ReassignablePartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("replicas", &mut self.replicas)?;
         wire.tags(&mut [])
@@ -107,7 +107,7 @@ impl Default for AlterPartitionReassignmentsResponse {
 }
 
 impl Field for AlterPartitionReassignmentsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         if version >= 1 {
@@ -133,7 +133,7 @@ pub struct ReassignableTopicResponse {
 }
 
 impl Field for ReassignableTopicResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -152,7 +152,7 @@ pub struct ReassignablePartitionResponse {
 }
 
 impl Field for ReassignablePartitionResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;

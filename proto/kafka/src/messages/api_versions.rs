@@ -15,7 +15,7 @@ pub struct ApiVersionsRequest {
 }
 
 impl Field for ApiVersionsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 3 {
             wire.field("client_software_name", &mut self.client_software_name)?;
@@ -64,7 +64,7 @@ impl Default for ApiVersionsResponse {
 }
 
 impl Field for ApiVersionsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("error_code", &mut self.error_code)?;
         wire.field("api_keys", &mut self.api_keys)?;
@@ -117,7 +117,7 @@ pub struct ApiVersion {
 }
 
 impl Field for ApiVersion {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("api_key", &mut self.api_key)?;
         wire.field("min_version", &mut self.min_version)?;
         wire.field("max_version", &mut self.max_version)?;
@@ -138,7 +138,7 @@ pub struct SupportedFeatureKey {
 }
 
 impl Field for SupportedFeatureKey {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("min_version", &mut self.min_version)?;
         wire.field("max_version", &mut self.max_version)?;
@@ -159,7 +159,7 @@ pub struct FinalizedFeatureKey {
 }
 
 impl Field for FinalizedFeatureKey {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("max_version_level", &mut self.max_version_level)?;
         wire.field("min_version_level", &mut self.min_version_level)?;

@@ -16,7 +16,7 @@ pub struct ConsumerProtocolAssignment {
 }
 
 impl Field for ConsumerProtocolAssignment {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("assigned_partitions", &mut self.assigned_partitions)?;
         wire.field("user_data", &mut self.user_data)?;
         wire.tags(&mut [])
@@ -33,7 +33,7 @@ pub struct TopicPartition {
 }
 
 impl Field for TopicPartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic", &mut self.topic)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])

@@ -34,7 +34,7 @@ impl Default for ConsumerProtocolSubscription {
 }
 
 impl Field for ConsumerProtocolSubscription {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("topics", &mut self.topics)?;
         wire.field("user_data", &mut self.user_data)?;
@@ -61,7 +61,7 @@ pub struct TopicPartition {
 }
 
 impl Field for TopicPartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic", &mut self.topic)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])

@@ -13,7 +13,7 @@ pub struct CreateAclsRequest {
 }
 
 impl Field for CreateAclsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("creations", &mut self.creations)?;
         wire.tags(&mut [])
     }
@@ -53,7 +53,7 @@ impl Default for AclCreation {
 }
 
 impl Field for AclCreation {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("resource_type", &mut self.resource_type)?;
         wire.field("resource_name", &mut self.resource_name)?;
         wire.field("resource_pattern_type", &mut self.resource_pattern_type)?;
@@ -76,7 +76,7 @@ pub struct CreateAclsResponse {
 }
 
 impl Field for CreateAclsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("results", &mut self.results)?;
         wire.tags(&mut [])
@@ -93,7 +93,7 @@ pub struct AclCreationResult {
 }
 
 impl Field for AclCreationResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;
         wire.tags(&mut [])

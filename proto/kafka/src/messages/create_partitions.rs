@@ -17,7 +17,7 @@ pub struct CreatePartitionsRequest {
 }
 
 impl Field for CreatePartitionsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topics", &mut self.topics)?;
         wire.field("timeout_ms", &mut self.timeout_ms)?;
         wire.field("validate_only", &mut self.validate_only)?;
@@ -37,7 +37,7 @@ pub struct CreatePartitionsTopic {
 }
 
 impl Field for CreatePartitionsTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("count", &mut self.count)?;
         wire.field("assignments", &mut self.assignments)?;
@@ -53,7 +53,7 @@ pub struct CreatePartitionsAssignment {
 }
 
 impl Field for CreatePartitionsAssignment {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("broker_ids", &mut self.broker_ids)?;
         wire.tags(&mut [])
     }
@@ -70,7 +70,7 @@ pub struct CreatePartitionsResponse {
 }
 
 impl Field for CreatePartitionsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("results", &mut self.results)?;
         wire.tags(&mut [])
@@ -89,7 +89,7 @@ pub struct CreatePartitionsTopicResult {
 }
 
 impl Field for CreatePartitionsTopicResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;

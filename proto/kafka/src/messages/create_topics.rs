@@ -28,7 +28,7 @@ impl Default for CreateTopicsRequest {
 }
 
 impl Field for CreateTopicsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topics", &mut self.topics)?;
         wire.field("timeout_ms", &mut self.timeout_ms)?;
         wire.field("validate_only", &mut self.validate_only)?;
@@ -54,7 +54,7 @@ pub struct CreatableTopic {
 }
 
 impl Field for CreatableTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("num_partitions", &mut self.num_partitions)?;
         wire.field("replication_factor", &mut self.replication_factor)?;
@@ -74,7 +74,7 @@ pub struct CreatableReplicaAssignment {
 }
 
 impl Field for CreatableReplicaAssignment {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("broker_ids", &mut self.broker_ids)?;
         wire.tags(&mut [])
@@ -91,7 +91,7 @@ pub struct CreatableTopicConfig {
 }
 
 impl Field for CreatableTopicConfig {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("value", &mut self.value)?;
         wire.tags(&mut [])
@@ -109,7 +109,7 @@ pub struct CreateTopicsResponse {
 }
 
 impl Field for CreateTopicsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("topics", &mut self.topics)?;
         wire.tags(&mut [])
@@ -154,7 +154,7 @@ impl Default for CreatableTopicResult {
 }
 
 impl Field for CreatableTopicResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("name", &mut self.name)?;
         if version >= 7 {
@@ -206,7 +206,7 @@ impl Default for CreatableTopicConfigs {
 }
 
 impl Field for CreatableTopicConfigs {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("value", &mut self.value)?;
         wire.field("read_only", &mut self.read_only)?;

@@ -13,7 +13,7 @@ pub struct DeleteAclsRequest {
 }
 
 impl Field for DeleteAclsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("filters", &mut self.filters)?;
         wire.tags(&mut [])
     }
@@ -53,7 +53,7 @@ impl Default for DeleteAclsFilter {
 }
 
 impl Field for DeleteAclsFilter {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("resource_type_filter", &mut self.resource_type_filter)?;
         wire.field("resource_name_filter", &mut self.resource_name_filter)?;
         wire.field("pattern_type_filter", &mut self.pattern_type_filter)?;
@@ -76,7 +76,7 @@ pub struct DeleteAclsResponse {
 }
 
 impl Field for DeleteAclsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("filter_results", &mut self.filter_results)?;
         wire.tags(&mut [])
@@ -95,7 +95,7 @@ pub struct DeleteAclsFilterResult {
 }
 
 impl Field for DeleteAclsFilterResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;
         wire.field("matching_acls", &mut self.matching_acls)?;
@@ -143,7 +143,7 @@ impl Default for DeleteAclsMatchingAcl {
 }
 
 impl Field for DeleteAclsMatchingAcl {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;
         wire.field("resource_type", &mut self.resource_type)?;

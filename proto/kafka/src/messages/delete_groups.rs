@@ -13,7 +13,7 @@ pub struct DeleteGroupsRequest {
 }
 
 impl Field for DeleteGroupsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("groups_names", &mut self.groups_names)?;
         wire.tags(&mut [])
     }
@@ -30,7 +30,7 @@ pub struct DeleteGroupsResponse {
 }
 
 impl Field for DeleteGroupsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("results", &mut self.results)?;
         wire.tags(&mut [])
@@ -47,7 +47,7 @@ pub struct DeletableGroupResult {
 }
 
 impl Field for DeletableGroupResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("group_id", &mut self.group_id)?;
         wire.field("error_code", &mut self.error_code)?;
         wire.tags(&mut [])

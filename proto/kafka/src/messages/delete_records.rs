@@ -15,7 +15,7 @@ pub struct DeleteRecordsRequest {
 }
 
 impl Field for DeleteRecordsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topics", &mut self.topics)?;
         wire.field("timeout_ms", &mut self.timeout_ms)?;
         wire.tags(&mut [])
@@ -32,7 +32,7 @@ pub struct DeleteRecordsTopic {
 }
 
 impl Field for DeleteRecordsTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -49,7 +49,7 @@ pub struct DeleteRecordsPartition {
 }
 
 impl Field for DeleteRecordsPartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("offset", &mut self.offset)?;
         wire.tags(&mut [])
@@ -67,7 +67,7 @@ pub struct DeleteRecordsResponse {
 }
 
 impl Field for DeleteRecordsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("topics", &mut self.topics)?;
         wire.tags(&mut [])
@@ -84,7 +84,7 @@ pub struct DeleteRecordsTopicResult {
 }
 
 impl Field for DeleteRecordsTopicResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -103,7 +103,7 @@ pub struct DeleteRecordsPartitionResult {
 }
 
 impl Field for DeleteRecordsPartitionResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("low_watermark", &mut self.low_watermark)?;
         wire.field("error_code", &mut self.error_code)?;

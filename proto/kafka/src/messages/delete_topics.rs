@@ -18,7 +18,7 @@ pub struct DeleteTopicsRequest {
 }
 
 impl Field for DeleteTopicsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 6 {
             wire.field("topics", &mut self.topics)?;
@@ -41,7 +41,7 @@ pub struct DeleteTopicState {
 }
 
 impl Field for DeleteTopicState {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("topic_id", &mut self.topic_id)?;
         wire.tags(&mut [])
@@ -59,7 +59,7 @@ pub struct DeleteTopicsResponse {
 }
 
 impl Field for DeleteTopicsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("responses", &mut self.responses)?;
         wire.tags(&mut [])
@@ -80,7 +80,7 @@ pub struct DeletableTopicResult {
 }
 
 impl Field for DeletableTopicResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version < 6 {
             // Not null in these versions.

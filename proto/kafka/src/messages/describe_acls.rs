@@ -39,7 +39,7 @@ impl Default for DescribeAclsRequest {
 }
 
 impl Field for DescribeAclsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("resource_type_filter", &mut self.resource_type_filter)?;
         wire.field("resource_name_filter", &mut self.resource_name_filter)?;
         wire.field("pattern_type_filter", &mut self.pattern_type_filter)?;
@@ -66,7 +66,7 @@ pub struct DescribeAclsResponse {
 }
 
 impl Field for DescribeAclsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;
@@ -100,7 +100,7 @@ impl Default for DescribeAclsResource {
 }
 
 impl Field for DescribeAclsResource {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("resource_type", &mut self.resource_type)?;
         wire.field("resource_name", &mut self.resource_name)?;
         wire.field("pattern_type", &mut self.pattern_type)?;
@@ -123,7 +123,7 @@ pub struct AclDescription {
 }
 
 impl Field for AclDescription {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("principal", &mut self.principal)?;
         wire.field("host", &mut self.host)?;
         wire.field("operation", &mut self.operation)?;

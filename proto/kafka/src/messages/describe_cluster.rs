@@ -27,7 +27,7 @@ impl Default for DescribeClusterRequest {
 }
 
 impl Field for DescribeClusterRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field(
             "include_cluster_authorized_operations",
@@ -82,7 +82,7 @@ impl Default for DescribeClusterResponse {
 }
 
 impl Field for DescribeClusterResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("error_code", &mut self.error_code)?;
@@ -117,7 +117,7 @@ pub struct DescribeClusterBroker {
 }
 
 impl Field for DescribeClusterBroker {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("broker_id", &mut self.broker_id)?;
         wire.field("host", &mut self.host)?;

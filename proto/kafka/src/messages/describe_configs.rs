@@ -17,7 +17,7 @@ pub struct DescribeConfigsRequest {
 }
 
 impl Field for DescribeConfigsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("resources", &mut self.resources)?;
         wire.field("include_synonyms", &mut self.include_synonyms)?;
@@ -40,7 +40,7 @@ pub struct DescribeConfigsResource {
 }
 
 impl Field for DescribeConfigsResource {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("resource_type", &mut self.resource_type)?;
         wire.field("resource_name", &mut self.resource_name)?;
         wire.field("configuration_keys", &mut self.configuration_keys)?;
@@ -59,7 +59,7 @@ pub struct DescribeConfigsResponse {
 }
 
 impl Field for DescribeConfigsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("results", &mut self.results)?;
         wire.tags(&mut [])
@@ -82,7 +82,7 @@ pub struct DescribeConfigsResult {
 }
 
 impl Field for DescribeConfigsResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;
         wire.field("resource_type", &mut self.resource_type)?;
@@ -130,7 +130,7 @@ impl Default for DescribeConfigsResourceResult {
 }
 
 impl Field for DescribeConfigsResourceResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("name", &mut self.name)?;
         wire.field("value", &mut self.value)?;
@@ -158,7 +158,7 @@ pub struct DescribeConfigsSynonym {
 }
 
 impl Field for DescribeConfigsSynonym {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("value", &mut self.value)?;
         wire.field("source", &mut self.source)?;

@@ -16,7 +16,7 @@ pub struct DescribeGroupsRequest {
 }
 
 impl Field for DescribeGroupsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("groups", &mut self.groups)?;
         if version >= 3 {
@@ -40,7 +40,7 @@ pub struct DescribeGroupsResponse {
 }
 
 impl Field for DescribeGroupsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 1 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
@@ -84,7 +84,7 @@ impl Default for DescribedGroup {
 }
 
 impl Field for DescribedGroup {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("error_code", &mut self.error_code)?;
         wire.field("group_id", &mut self.group_id)?;
@@ -117,7 +117,7 @@ pub struct DescribedGroupMember {
 }
 
 impl Field for DescribedGroupMember {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("member_id", &mut self.member_id)?;
         if version >= 4 {

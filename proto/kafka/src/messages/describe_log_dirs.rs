@@ -13,7 +13,7 @@ pub struct DescribeLogDirsRequest {
 }
 
 impl Field for DescribeLogDirsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topics", &mut self.topics)?;
         wire.tags(&mut [])
     }
@@ -29,7 +29,7 @@ pub struct DescribableLogDirTopic {
 }
 
 impl Field for DescribableLogDirTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic", &mut self.topic)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -49,7 +49,7 @@ pub struct DescribeLogDirsResponse {
 }
 
 impl Field for DescribeLogDirsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         if version >= 3 {
@@ -90,7 +90,7 @@ impl Default for DescribeLogDirsResult {
 }
 
 impl Field for DescribeLogDirsResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("error_code", &mut self.error_code)?;
         wire.field("log_dir", &mut self.log_dir)?;
@@ -113,7 +113,7 @@ pub struct DescribeLogDirsTopic {
 }
 
 impl Field for DescribeLogDirsTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -136,7 +136,7 @@ pub struct DescribeLogDirsPartition {
 }
 
 impl Field for DescribeLogDirsPartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("partition_size", &mut self.partition_size)?;
         wire.field("offset_lag", &mut self.offset_lag)?;

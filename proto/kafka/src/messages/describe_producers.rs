@@ -13,7 +13,7 @@ pub struct DescribeProducersRequest {
 }
 
 impl Field for DescribeProducersRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topics", &mut self.topics)?;
         wire.tags(&mut [])
     }
@@ -29,7 +29,7 @@ pub struct TopicRequest {
 }
 
 impl Field for TopicRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partition_indexes", &mut self.partition_indexes)?;
         wire.tags(&mut [])
@@ -47,7 +47,7 @@ pub struct DescribeProducersResponse {
 }
 
 impl Field for DescribeProducersResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("topics", &mut self.topics)?;
         wire.tags(&mut [])
@@ -64,7 +64,7 @@ pub struct TopicResponse {
 }
 
 impl Field for TopicResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -85,7 +85,7 @@ pub struct PartitionResponse {
 }
 
 impl Field for PartitionResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;
@@ -125,7 +125,7 @@ impl Default for ProducerState {
 }
 
 impl Field for ProducerState {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("producer_id", &mut self.producer_id)?;
         wire.field("producer_epoch", &mut self.producer_epoch)?;
         wire.field("last_sequence", &mut self.last_sequence)?;

@@ -14,7 +14,7 @@ pub struct DescribeQuorumRequest {
 }
 
 impl Field for DescribeQuorumRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topics", &mut self.topics)?;
         wire.tags(&mut [])
     }
@@ -30,7 +30,7 @@ pub struct RequestedTopicData {
 }
 
 impl Field for RequestedTopicData {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic_name", &mut self.topic_name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -45,7 +45,7 @@ pub struct RequestedPartitionData {
 }
 
 impl Field for RequestedPartitionData {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.tags(&mut [])
     }
@@ -65,7 +65,7 @@ pub struct DescribeQuorumResponse {
 }
 
 impl Field for DescribeQuorumResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("error_code", &mut self.error_code)?;
         if version >= 2 {
@@ -89,7 +89,7 @@ pub struct TopicData {
 }
 
 impl Field for TopicData {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic_name", &mut self.topic_name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -118,7 +118,7 @@ pub struct PartitionData {
 }
 
 impl Field for PartitionData {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("error_code", &mut self.error_code)?;
@@ -144,7 +144,7 @@ pub struct Node {
 }
 
 impl Field for Node {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("node_id", &mut self.node_id)?;
         wire.field("listeners", &mut self.listeners)?;
         wire.tags(&mut [])
@@ -163,7 +163,7 @@ pub struct Listener {
 }
 
 impl Field for Listener {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("host", &mut self.host)?;
         wire.field("port", &mut self.port)?;
@@ -203,7 +203,7 @@ impl Default for ReplicaState {
 }
 
 impl Field for ReplicaState {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("replica_id", &mut self.replica_id)?;
         if version >= 2 {

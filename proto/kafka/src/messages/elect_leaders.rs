@@ -29,7 +29,7 @@ impl Default for ElectLeadersRequest {
 }
 
 impl Field for ElectLeadersRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 1 {
             wire.field("election_type", &mut self.election_type)?;
@@ -50,7 +50,7 @@ pub struct TopicPartitions {
 }
 
 impl Field for TopicPartitions {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic", &mut self.topic)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -71,7 +71,7 @@ pub struct ElectLeadersResponse {
 }
 
 impl Field for ElectLeadersResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         if version >= 1 {
@@ -96,7 +96,7 @@ pub struct ReplicaElectionResult {
 }
 
 impl Field for ReplicaElectionResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic", &mut self.topic)?;
         wire.field("partition_result", &mut self.partition_result)?;
         wire.tags(&mut [])
@@ -115,7 +115,7 @@ pub struct PartitionResult {
 }
 
 impl Field for PartitionResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_id", &mut self.partition_id)?;
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;

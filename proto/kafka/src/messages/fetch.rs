@@ -59,7 +59,7 @@ impl Default for FetchRequest {
 }
 
 impl Field for FetchRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("replica_id", &mut self.replica_id)?;
         wire.field("max_wait_ms", &mut self.max_wait_ms)?;
@@ -98,7 +98,7 @@ pub struct FetchTopic {
 }
 
 impl Field for FetchTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic", &mut self.topic)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -138,7 +138,7 @@ impl Default for FetchPartition {
 }
 
 impl Field for FetchPartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("partition", &mut self.partition)?;
         if version >= 9 {
@@ -166,7 +166,7 @@ pub struct ForgottenTopic {
 }
 
 impl Field for ForgottenTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic", &mut self.topic)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -188,7 +188,7 @@ pub struct FetchResponse {
 }
 
 impl Field for FetchResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         if version >= 7 {
@@ -210,7 +210,7 @@ pub struct FetchableTopicResponse {
 }
 
 impl Field for FetchableTopicResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic", &mut self.topic)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -269,7 +269,7 @@ impl Default for PartitionData {
 }
 
 impl Field for PartitionData {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("error_code", &mut self.error_code)?;
@@ -331,7 +331,7 @@ impl Default for EpochEndOffset {
 }
 
 impl Field for EpochEndOffset {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("epoch", &mut self.epoch)?;
         wire.field("end_offset", &mut self.end_offset)?;
         wire.tags(&mut [])
@@ -357,7 +357,7 @@ impl Default for LeaderIdAndEpoch {
 }
 
 impl Field for LeaderIdAndEpoch {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("leader_id", &mut self.leader_id)?;
         wire.field("leader_epoch", &mut self.leader_epoch)?;
         wire.tags(&mut [])
@@ -384,7 +384,7 @@ impl Default for SnapshotId {
 }
 
 impl Field for SnapshotId {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("end_offset", &mut self.end_offset)?;
         wire.field("epoch", &mut self.epoch)?;
         wire.tags(&mut [])
@@ -401,7 +401,7 @@ pub struct AbortedTransaction {
 }
 
 impl Field for AbortedTransaction {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("producer_id", &mut self.producer_id)?;
         wire.field("first_offset", &mut self.first_offset)?;
         wire.tags(&mut [])

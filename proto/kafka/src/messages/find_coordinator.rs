@@ -17,7 +17,7 @@ pub struct FindCoordinatorRequest {
 }
 
 impl Field for FindCoordinatorRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version <= 3 {
             wire.field("key", &mut self.key)?;
@@ -53,7 +53,7 @@ pub struct FindCoordinatorResponse {
 }
 
 impl Field for FindCoordinatorResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 1 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
@@ -94,7 +94,7 @@ pub struct Coordinator {
 }
 
 impl Field for Coordinator {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("key", &mut self.key)?;
         wire.field("node_id", &mut self.node_id)?;
         wire.field("host", &mut self.host)?;

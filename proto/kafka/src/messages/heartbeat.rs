@@ -19,7 +19,7 @@ pub struct HeartbeatRequest {
 }
 
 impl Field for HeartbeatRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("group_id", &mut self.group_id)?;
         wire.field("generation_id", &mut self.generation_id)?;
@@ -42,7 +42,7 @@ pub struct HeartbeatResponse {
 }
 
 impl Field for HeartbeatResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 1 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;

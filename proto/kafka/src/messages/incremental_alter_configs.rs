@@ -15,7 +15,7 @@ pub struct IncrementalAlterConfigsRequest {
 }
 
 impl Field for IncrementalAlterConfigsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("resources", &mut self.resources)?;
         wire.field("validate_only", &mut self.validate_only)?;
         wire.tags(&mut [])
@@ -34,7 +34,7 @@ pub struct AlterConfigsResource {
 }
 
 impl Field for AlterConfigsResource {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("resource_type", &mut self.resource_type)?;
         wire.field("resource_name", &mut self.resource_name)?;
         wire.field("configs", &mut self.configs)?;
@@ -54,7 +54,7 @@ pub struct AlterableConfig {
 }
 
 impl Field for AlterableConfig {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("config_operation", &mut self.config_operation)?;
         wire.field("value", &mut self.value)?;
@@ -73,7 +73,7 @@ pub struct IncrementalAlterConfigsResponse {
 }
 
 impl Field for IncrementalAlterConfigsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("responses", &mut self.responses)?;
         wire.tags(&mut [])
@@ -94,7 +94,7 @@ pub struct AlterConfigsResourceResponse {
 }
 
 impl Field for AlterConfigsResourceResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;
         wire.field("resource_type", &mut self.resource_type)?;

@@ -33,7 +33,7 @@ impl Default for InitProducerIdRequest {
 }
 
 impl Field for InitProducerIdRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("transactional_id", &mut self.transactional_id)?;
         wire.field("transaction_timeout_ms", &mut self.transaction_timeout_ms)?;
@@ -71,7 +71,7 @@ impl Default for InitProducerIdResponse {
 }
 
 impl Field for InitProducerIdResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("error_code", &mut self.error_code)?;
         wire.field("producer_id", &mut self.producer_id)?;

@@ -45,7 +45,7 @@ impl Default for JoinGroupRequest {
 }
 
 impl Field for JoinGroupRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("group_id", &mut self.group_id)?;
         wire.field("session_timeout_ms", &mut self.session_timeout_ms)?;
@@ -75,7 +75,7 @@ pub struct JoinGroupRequestProtocol {
 }
 
 impl Field for JoinGroupRequestProtocol {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("metadata", &mut self.metadata)?;
         wire.tags(&mut [])
@@ -123,7 +123,7 @@ impl Default for JoinGroupResponse {
 }
 
 impl Field for JoinGroupResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 2 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
@@ -160,7 +160,7 @@ pub struct JoinGroupResponseMember {
 }
 
 impl Field for JoinGroupResponseMember {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("member_id", &mut self.member_id)?;
         if version >= 5 {

@@ -17,7 +17,7 @@ pub struct LeaveGroupRequest {
 }
 
 impl Field for LeaveGroupRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("group_id", &mut self.group_id)?;
         if version <= 2 {
@@ -42,7 +42,7 @@ pub struct MemberIdentity {
 }
 
 impl Field for MemberIdentity {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("member_id", &mut self.member_id)?;
         wire.field("group_instance_id", &mut self.group_instance_id)?;
@@ -66,7 +66,7 @@ pub struct LeaveGroupResponse {
 }
 
 impl Field for LeaveGroupResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 1 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
@@ -91,7 +91,7 @@ pub struct MemberResponse {
 }
 
 impl Field for MemberResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("member_id", &mut self.member_id)?;
         wire.field("group_instance_id", &mut self.group_instance_id)?;
         wire.field("error_code", &mut self.error_code)?;

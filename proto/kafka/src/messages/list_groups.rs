@@ -17,7 +17,7 @@ pub struct ListGroupsRequest {
 }
 
 impl Field for ListGroupsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 4 {
             wire.field("states_filter", &mut self.states_filter)?;
@@ -42,7 +42,7 @@ pub struct ListGroupsResponse {
 }
 
 impl Field for ListGroupsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 1 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
@@ -67,7 +67,7 @@ pub struct ListedGroup {
 }
 
 impl Field for ListedGroup {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("group_id", &mut self.group_id)?;
         wire.field("protocol_type", &mut self.protocol_type)?;

@@ -26,7 +26,7 @@ pub struct ListOffsetsRequest {
 }
 
 impl Field for ListOffsetsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("replica_id", &mut self.replica_id)?;
         if version >= 2 {
@@ -50,7 +50,7 @@ pub struct ListOffsetsTopic {
 }
 
 impl Field for ListOffsetsTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -79,7 +79,7 @@ impl Default for ListOffsetsPartition {
 }
 
 impl Field for ListOffsetsPartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("partition_index", &mut self.partition_index)?;
         if version >= 4 {
@@ -101,7 +101,7 @@ pub struct ListOffsetsResponse {
 }
 
 impl Field for ListOffsetsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 2 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
@@ -121,7 +121,7 @@ pub struct ListOffsetsTopicResponse {
 }
 
 impl Field for ListOffsetsTopicResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -156,7 +156,7 @@ impl Default for ListOffsetsPartitionResponse {
 }
 
 impl Field for ListOffsetsPartitionResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("error_code", &mut self.error_code)?;

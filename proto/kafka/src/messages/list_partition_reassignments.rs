@@ -24,7 +24,7 @@ impl Default for ListPartitionReassignmentsRequest {
 }
 
 impl Field for ListPartitionReassignmentsRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("timeout_ms", &mut self.timeout_ms)?;
         wire.field("topics", &mut self.topics)?;
         wire.tags(&mut [])
@@ -41,7 +41,7 @@ pub struct ListPartitionReassignmentsTopics {
 }
 
 impl Field for ListPartitionReassignmentsTopics {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partition_indexes", &mut self.partition_indexes)?;
         wire.tags(&mut [])
@@ -63,7 +63,7 @@ pub struct ListPartitionReassignmentsResponse {
 }
 
 impl Field for ListPartitionReassignmentsResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("error_code", &mut self.error_code)?;
         wire.field("error_message", &mut self.error_message)?;
@@ -82,7 +82,7 @@ pub struct OngoingTopicReassignment {
 }
 
 impl Field for OngoingTopicReassignment {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -103,7 +103,7 @@ pub struct OngoingPartitionReassignment {
 }
 
 impl Field for OngoingPartitionReassignment {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("replicas", &mut self.replicas)?;
         wire.field("adding_replicas", &mut self.adding_replicas)?;

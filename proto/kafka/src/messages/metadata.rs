@@ -32,7 +32,7 @@ impl Default for MetadataRequest {
 }
 
 impl Field for MetadataRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version < 1 {
             // Not null in these versions.
@@ -71,7 +71,7 @@ pub struct MetadataRequestTopic {
 }
 
 impl Field for MetadataRequestTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 10 {
             wire.field("topic_id", &mut self.topic_id)?;
@@ -118,7 +118,7 @@ impl Default for MetadataResponse {
 }
 
 impl Field for MetadataResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 3 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
@@ -155,7 +155,7 @@ pub struct MetadataResponseBroker {
 }
 
 impl Field for MetadataResponseBroker {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("node_id", &mut self.node_id)?;
         wire.field("host", &mut self.host)?;
@@ -200,7 +200,7 @@ impl Default for MetadataResponseTopic {
 }
 
 impl Field for MetadataResponseTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("error_code", &mut self.error_code)?;
         if version < 12 {
@@ -259,7 +259,7 @@ impl Default for MetadataResponsePartition {
 }
 
 impl Field for MetadataResponsePartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("error_code", &mut self.error_code)?;
         wire.field("partition_index", &mut self.partition_index)?;

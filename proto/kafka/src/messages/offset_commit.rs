@@ -37,7 +37,7 @@ impl Default for OffsetCommitRequest {
 }
 
 impl Field for OffsetCommitRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("group_id", &mut self.group_id)?;
         wire.field(
@@ -66,7 +66,7 @@ pub struct OffsetCommitRequestTopic {
 }
 
 impl Field for OffsetCommitRequestTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -98,7 +98,7 @@ impl Default for OffsetCommitRequestPartition {
 }
 
 impl Field for OffsetCommitRequestPartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("committed_offset", &mut self.committed_offset)?;
@@ -121,7 +121,7 @@ pub struct OffsetCommitResponse {
 }
 
 impl Field for OffsetCommitResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 3 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
@@ -141,7 +141,7 @@ pub struct OffsetCommitResponseTopic {
 }
 
 impl Field for OffsetCommitResponseTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -158,7 +158,7 @@ pub struct OffsetCommitResponsePartition {
 }
 
 impl Field for OffsetCommitResponsePartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("error_code", &mut self.error_code)?;
         wire.tags(&mut [])

@@ -15,7 +15,7 @@ pub struct OffsetDeleteRequest {
 }
 
 impl Field for OffsetDeleteRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("group_id", &mut self.group_id)?;
         wire.field("topics", &mut self.topics)?;
         wire.tags(&mut [])
@@ -32,7 +32,7 @@ pub struct OffsetDeleteRequestTopic {
 }
 
 impl Field for OffsetDeleteRequestTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -47,7 +47,7 @@ pub struct OffsetDeleteRequestPartition {
 }
 
 impl Field for OffsetDeleteRequestPartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.tags(&mut [])
     }
@@ -66,7 +66,7 @@ pub struct OffsetDeleteResponse {
 }
 
 impl Field for OffsetDeleteResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("error_code", &mut self.error_code)?;
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("topics", &mut self.topics)?;
@@ -84,7 +84,7 @@ pub struct OffsetDeleteResponseTopic {
 }
 
 impl Field for OffsetDeleteResponseTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -101,7 +101,7 @@ pub struct OffsetDeleteResponsePartition {
 }
 
 impl Field for OffsetDeleteResponsePartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("error_code", &mut self.error_code)?;
         wire.tags(&mut [])

@@ -21,7 +21,7 @@ pub struct OffsetFetchRequest {
 }
 
 impl Field for OffsetFetchRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version <= 7 {
             wire.field("group_id", &mut self.group_id)?;
@@ -51,7 +51,7 @@ pub struct OffsetFetchRequestTopic {
 }
 
 impl Field for OffsetFetchRequestTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partition_indexes", &mut self.partition_indexes)?;
         wire.tags(&mut [])
@@ -83,7 +83,7 @@ impl Default for OffsetFetchRequestGroup {
 }
 
 impl Field for OffsetFetchRequestGroup {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("group_id", &mut self.group_id)?;
         if version >= 9 {
@@ -105,7 +105,7 @@ pub struct OffsetFetchRequestTopics {
 }
 
 impl Field for OffsetFetchRequestTopics {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partition_indexes", &mut self.partition_indexes)?;
         wire.tags(&mut [])
@@ -127,7 +127,7 @@ pub struct OffsetFetchResponse {
 }
 
 impl Field for OffsetFetchResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 3 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
@@ -155,7 +155,7 @@ pub struct OffsetFetchResponseTopic {
 }
 
 impl Field for OffsetFetchResponseTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -190,7 +190,7 @@ impl Default for OffsetFetchResponsePartition {
 }
 
 impl Field for OffsetFetchResponsePartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("committed_offset", &mut self.committed_offset)?;
@@ -215,7 +215,7 @@ pub struct OffsetFetchResponseGroup {
 }
 
 impl Field for OffsetFetchResponseGroup {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("group_id", &mut self.group_id)?;
         wire.field("topics", &mut self.topics)?;
         wire.field("error_code", &mut self.error_code)?;
@@ -233,7 +233,7 @@ pub struct OffsetFetchResponseTopics {
 }
 
 impl Field for OffsetFetchResponseTopics {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -268,7 +268,7 @@ impl Default for OffsetFetchResponsePartitions {
 }
 
 impl Field for OffsetFetchResponsePartitions {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition_index", &mut self.partition_index)?;
         wire.field("committed_offset", &mut self.committed_offset)?;
         wire.field("committed_leader_epoch", &mut self.committed_leader_epoch)?;

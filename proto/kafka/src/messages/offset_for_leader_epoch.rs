@@ -25,7 +25,7 @@ impl Default for OffsetForLeaderEpochRequest {
 }
 
 impl Field for OffsetForLeaderEpochRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 3 {
             wire.field("replica_id", &mut self.replica_id)?;
@@ -45,7 +45,7 @@ pub struct OffsetForLeaderTopic {
 }
 
 impl Field for OffsetForLeaderTopic {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic", &mut self.topic)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -77,7 +77,7 @@ impl Default for OffsetForLeaderPartition {
 }
 
 impl Field for OffsetForLeaderPartition {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("partition", &mut self.partition)?;
         wire.field("current_leader_epoch", &mut self.current_leader_epoch)?;
         wire.field("leader_epoch", &mut self.leader_epoch)?;
@@ -96,7 +96,7 @@ pub struct OffsetForLeaderEpochResponse {
 }
 
 impl Field for OffsetForLeaderEpochResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         wire.field("topics", &mut self.topics)?;
         wire.tags(&mut [])
@@ -113,7 +113,7 @@ pub struct OffsetForLeaderTopicResult {
 }
 
 impl Field for OffsetForLeaderTopicResult {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("topic", &mut self.topic)?;
         wire.field("partitions", &mut self.partitions)?;
         wire.tags(&mut [])
@@ -145,7 +145,7 @@ impl Default for EpochEndOffset {
 }
 
 impl Field for EpochEndOffset {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("error_code", &mut self.error_code)?;
         wire.field("partition", &mut self.partition)?;
         wire.field("leader_epoch", &mut self.leader_epoch)?;

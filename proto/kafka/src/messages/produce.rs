@@ -22,7 +22,7 @@ pub struct ProduceRequest {
 }
 
 impl Field for ProduceRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("transactional_id", &mut self.transactional_id)?;
         wire.field("acks", &mut self.acks)?;
         wire.field("timeout_ms", &mut self.timeout_ms)?;
@@ -41,7 +41,7 @@ pub struct TopicProduceData {
 }
 
 impl Field for TopicProduceData {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partition_data", &mut self.partition_data)?;
         wire.tags(&mut [])
@@ -58,7 +58,7 @@ pub struct PartitionProduceData {
 }
 
 impl Field for PartitionProduceData {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("index", &mut self.index)?;
         wire.field("records", &mut self.records)?;
         wire.tags(&mut [])
@@ -79,7 +79,7 @@ pub struct ProduceResponse {
 }
 
 impl Field for ProduceResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("responses", &mut self.responses)?;
         wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;
         let default = Self::default();
@@ -103,7 +103,7 @@ pub struct TopicProduceResponse {
 }
 
 impl Field for TopicProduceResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("name", &mut self.name)?;
         wire.field("partition_responses", &mut self.partition_responses)?;
         wire.tags(&mut [])
@@ -150,7 +150,7 @@ impl Default for PartitionProduceResponse {
 }
 
 impl Field for PartitionProduceResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("index", &mut self.index)?;
         wire.field("error_code", &mut self.error_code)?;
@@ -184,7 +184,7 @@ pub struct BatchIndexAndErrorMessage {
 }
 
 impl Field for BatchIndexAndErrorMessage {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("batch_index", &mut self.batch_index)?;
         wire.field(
             "batch_index_error_message",
@@ -213,7 +213,7 @@ impl Default for LeaderIdAndEpoch {
 }
 
 impl Field for LeaderIdAndEpoch {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("leader_id", &mut self.leader_id)?;
         wire.field("leader_epoch", &mut self.leader_epoch)?;
         wire.tags(&mut [])
@@ -235,7 +235,7 @@ pub struct NodeEndpoint {
 }
 
 impl Field for NodeEndpoint {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("node_id", &mut self.node_id)?;
         wire.field("host", &mut self.host)?;
         wire.field("port", &mut self.port)?;

@@ -26,7 +26,7 @@ pub struct SyncGroupRequest {
 }
 
 impl Field for SyncGroupRequest {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         wire.field("group_id", &mut self.group_id)?;
         wire.field("generation_id", &mut self.generation_id)?;
@@ -53,7 +53,7 @@ pub struct SyncGroupRequestAssignment {
 }
 
 impl Field for SyncGroupRequestAssignment {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         wire.field("member_id", &mut self.member_id)?;
         wire.field("assignment", &mut self.assignment)?;
         wire.tags(&mut [])
@@ -77,7 +77,7 @@ pub struct SyncGroupResponse {
 }
 
 impl Field for SyncGroupResponse {
-    fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
+    fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {
         let version = wire.version();
         if version >= 1 {
             wire.field("throttle_time_ms", &mut self.throttle_time_ms)?;

@@ -69,7 +69,7 @@ impl Wire for Generator<'_> {
         let is_in_version =
             |tagged: &&mut Tagged<'_>| self.is_flexible && tagged.since <= self.version;
         for tagged in known.iter_mut().filter(is_in_version).collect::<Vec<_>>() {
-            tagged.value.carry(self)?;
+            tagged.value.visit(self)?;
         }
         Ok(())
     }

@@ -27,7 +27,7 @@ fn truncated_request_is_rejected_with_a_position() {
                 Request::read(full_frame.slice(..length)).expect_err("something is missing");
             let (RequestError::Header(error) | RequestError::Malformed { error, .. }) = error
             else {
-                panic!("{api:?} {version} cut to {length} bytes: {error}");
+                panic!("{api:?} {version} truncated to {length} bytes: {error}");
             };
             assert!(error.position <= length, "{api:?} {version}: {error}");
         }

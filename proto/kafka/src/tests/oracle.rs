@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 
 use bytes::{Bytes, BytesMut};
-use kafka_protocol::messages as theirs;
+use kafka_protocol::messages as reference;
 use kafka_protocol::protocol::{Decodable, Encodable};
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -16,16 +16,16 @@ use crate::{ApiKey, messages as ours};
 
 /// Asserts that a message has the same bytes, fields and values as in the kafka-protocol crate, in
 /// both directions.
-fn compare<Ours, Theirs>(api: ApiKey, version: i16, entropy: &[u8])
+fn compare<Ours, Reference>(api: ApiKey, version: i16, entropy: &[u8])
 where
     Ours: Field + Default + Debug + PartialEq,
-    Theirs: Encodable + Decodable + Debug,
+    Reference: Encodable + Decodable + Debug,
 {
     let mut message: Ours = generate_message(api, version, entropy);
     let bytes = encode_body(api, version, &mut message);
 
     let mut rest = bytes.clone();
-    let decoded = Theirs::decode(&mut rest, version)
+    let decoded = Reference::decode(&mut rest, version)
         .unwrap_or_else(|error| panic!("version {version} of {message:?}: {error}"));
     assert!(
         rest.is_empty(),
@@ -50,7 +50,7 @@ pub(super) fn encode_body(api: ApiKey, version: i16, message: &mut dyn Field) ->
     let mut writer = Writer::new(version, api.is_flexible(version));
     writer.begin_frame();
     message
-        .carry(&mut writer)
+        .visit(&mut writer)
         .expect("a generated message can be encoded");
     let parts = writer.frame().expect("it is small");
     Bytes::from(parts.concat()).slice(4..)
@@ -59,36 +59,36 @@ pub(super) fn encode_body(api: ApiKey, version: i16, message: &mut dyn Field) ->
 /// Asserts that both have the same field names and values in the same order. The reference type
 /// also has fields of other versions in between, and uses an empty list where a field missing from
 /// a version is null here.
-fn assert_same_fields(ours: &impl Debug, theirs: &impl Debug) {
-    let (ours, theirs) = (format!("{ours:#?}"), format!("{theirs:#?}"));
+fn assert_same_fields(ours: &impl Debug, reference: &impl Debug) {
+    let (ours, reference) = (format!("{ours:#?}"), format!("{reference:#?}"));
     // The `Requested` prefix only distinguishes request structs from response structs of the same
     // name.
     let ours = ours.replace("Requested", "");
-    let mut rest = theirs.lines();
+    let mut rest = reference.lines();
     for line in ours.lines().filter(|line| !line.ends_with(": None,")) {
         assert!(
-            rest.any(|theirs| theirs == line),
-            "{line} is not in {theirs}"
+            rest.any(|reference| reference == line),
+            "{line} is not in {reference}"
         );
     }
 }
 
 macro_rules! messages {
     ($($api:ident: $request:ident, $response:ident;)*) => {
-        fn compare_both(api: ApiKey, version: i16, dice: &[u8]) {
+        fn compare_both(api: ApiKey, version: i16, entropy: &[u8]) {
             match api {
                 $(ApiKey::$api => {
-                    compare::<ours::$request, theirs::$request>(api, version, dice);
-                    compare::<ours::$response, theirs::$response>(api, version, dice);
+                    compare::<ours::$request, reference::$request>(api, version, entropy);
+                    compare::<ours::$response, reference::$response>(api, version, entropy);
                 })*
             }
         }
 
         /// Generates a request body with arbitrary values.
-        pub(super) fn generate_request(api: ApiKey, version: i16, dice: &[u8]) -> Bytes {
+        pub(super) fn generate_request(api: ApiKey, version: i16, entropy: &[u8]) -> Bytes {
             match api {
                 $(ApiKey::$api => {
-                    encode_body(api, version, &mut made::<ours::$request>(api, version, dice))
+                    encode_body(api, version, &mut generate_message::<ours::$request>(api, version, entropy))
                 })*
             }
         }

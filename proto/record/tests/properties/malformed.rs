@@ -91,7 +91,7 @@ fn a_flipped_bit_with_a_matching_crc_never_panics() {
                 rejected += usize::from(decode_with_valid_crc(bytes).is_err());
             }
         }
-        assert!(rejected > 100, "{codec}: only {rejected} refused");
+        assert!(rejected > 100, "{codec}: only {rejected} rejected");
     }
 }
 

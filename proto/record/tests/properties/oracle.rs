@@ -4,7 +4,7 @@
 use bytes::{Bytes, BytesMut};
 use headwater_record::{Batch, Compression, Header, ProducerIdentity, Record};
 use kafka_protocol::protocol::StrBytes;
-use kafka_protocol::records as theirs;
+use kafka_protocol::records as reference;
 use kafka_protocol::records::{RecordBatchDecoder, RecordBatchEncoder, RecordEncodeOptions};
 use proptest::prelude::*;
 
@@ -18,26 +18,26 @@ fn without_repeated_names(mut records: Vec<Record>) -> Vec<Record> {
     records
 }
 
-fn their_codec(codec: Compression) -> theirs::Compression {
+fn reference_codec(codec: Compression) -> reference::Compression {
     match codec {
-        Compression::None => theirs::Compression::None,
-        Compression::Gzip => theirs::Compression::Gzip,
-        Compression::Snappy => theirs::Compression::Snappy,
-        Compression::Lz4 => theirs::Compression::Lz4,
-        Compression::Zstd => theirs::Compression::Zstd,
+        Compression::None => reference::Compression::None,
+        Compression::Gzip => reference::Compression::Gzip,
+        Compression::Snappy => reference::Compression::Snappy,
+        Compression::Lz4 => reference::Compression::Lz4,
+        Compression::Zstd => reference::Compression::Zstd,
     }
 }
 
-fn to_theirs(record: &Record, index: i32, producer: Option<ProducerIdentity>) -> theirs::Record {
+fn to_reference(record: &Record, index: i32, producer: Option<ProducerIdentity>) -> reference::Record {
     let base_sequence = producer.map_or(0, |producer| producer.base_sequence);
-    theirs::Record {
+    reference::Record {
         transactional: false,
         control: false,
         delete_horizon: false,
         partition_leader_epoch: 5,
         producer_id: producer.map_or(-1, |producer| producer.id),
         producer_epoch: producer.map_or(-1, |producer| producer.epoch),
-        timestamp_type: theirs::TimestampType::Creation,
+        timestamp_type: reference::TimestampType::Creation,
         offset: i64::from(index),
         sequence: base_sequence.wrapping_add(index),
         timestamp: record.timestamp_ms,
@@ -51,7 +51,7 @@ fn to_theirs(record: &Record, index: i32, producer: Option<ProducerIdentity>) ->
     }
 }
 
-fn from_theirs(record: theirs::Record) -> Record {
+fn from_reference(record: reference::Record) -> Record {
     Record {
         key: record.key,
         value: record.value,
@@ -76,9 +76,9 @@ proptest! {
     ) {
         let batch = batch_of(codec, producer, &records);
         let set = RecordBatchDecoder::decode(&mut batch.bytes().clone()).expect("it decodes");
-        prop_assert_eq!(set.compression as i16, their_codec(codec) as i16);
+        prop_assert_eq!(set.compression as i16, reference_codec(codec) as i16);
         prop_assert_eq!(set.records[0].producer_id, producer.map_or(-1, |producer| producer.id));
-        let read: Vec<Record> = set.records.into_iter().map(from_theirs).collect();
+        let read: Vec<Record> = set.records.into_iter().map(from_reference).collect();
         prop_assert_eq!(read, records);
     }
 
@@ -88,14 +88,14 @@ proptest! {
         codec in codec(),
         producer in producer(),
     ) {
-        let theirs: Vec<theirs::Record> = records
+        let reference: Vec<reference::Record> = records
             .iter()
             .zip(0..)
-            .map(|(record, index)| to_theirs(record, index, producer))
+            .map(|(record, index)| to_reference(record, index, producer))
             .collect();
-        let options = RecordEncodeOptions { version: 2, compression: their_codec(codec) };
+        let options = RecordEncodeOptions { version: 2, compression: reference_codec(codec) };
         let mut bytes = BytesMut::new();
-        RecordBatchEncoder::encode(&mut bytes, &theirs, &options).expect("it encodes");
+        RecordBatchEncoder::encode(&mut bytes, &reference, &options).expect("it encodes");
         let batch = Batch::verify(Bytes::from(bytes), usize::MAX).expect("it verifies");
         prop_assert_eq!(batch.header().producer, producer);
         prop_assert_eq!(batch.header().leader_epoch.0, 5);

@@ -133,7 +133,7 @@ fn write_field_impl(
     writeln!(code, "impl Field for {name} {{")?;
     writeln!(
         code,
-        "fn carry(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {{"
+        "fn visit(&mut self, wire: &mut dyn Wire) -> Result<(), CodecError> {{"
     )?;
     if body.contains("if ") {
         writeln!(code, "let version = wire.version();")?;

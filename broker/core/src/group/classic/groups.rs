@@ -50,7 +50,6 @@ impl ClassicGroups {
         self.groups.get(key).map_or(0, |group| group.members.len())
     }
 
-    /// Registers a member's pending request.
     pub(super) fn add_pending_request(
         &mut self,
         ticket: Ticket,
@@ -69,7 +68,6 @@ impl ClassicGroups {
         self.pending_requests.remove(&ticket.0)
     }
 
-    /// Returns the tickets of all pending requests.
     pub(in crate::group) fn pending_tickets(&self) -> impl Iterator<Item = Ticket> {
         self.pending_requests.keys().copied().map(Ticket)
     }

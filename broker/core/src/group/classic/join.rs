@@ -13,7 +13,7 @@ use crate::group::messages::Rejection;
 use crate::group::state::{Change, GroupKind};
 use crate::replica::Ticket;
 
-/// How a joining member relates to the group.
+/// Classification of a join request by the member's identity.
 enum JoinKind {
     New,
     Known(MemberId),

@@ -252,7 +252,7 @@ fn any_flipped_bit_or_missing_byte_prevents_startup() {
         }
         let damaged = disk.snapshot();
         damaged.truncate(Path::new(FILE), byte);
-        let message = assert_open_fails(&damaged, &format!("cut at {byte}"));
+        let message = assert_open_fails(&damaged, &format!("truncated at {byte}"));
         assert!(message.contains("restore the file"), "{message}");
     }
     let longer = disk.snapshot();
@@ -268,7 +268,7 @@ fn a_missing_identity_next_to_data_prevents_startup() {
         disk.create_dir_all(Path::new(dir)).unwrap();
         let message = assert_open_fails(&disk, dir);
         let expected = format!(
-            "identity is damaged at byte 0: the file is missing, but {dir} is there; {REMEDY}"
+            "identity is damaged at byte 0: the file is missing, but {dir} exists; {REMEDY}"
         );
         assert_eq!(message, expected);
     }

@@ -247,6 +247,6 @@ pub(super) fn too_many_partitions() -> Rejected {
     Rejected::LimitExceeded {
         what: "partitions on one broker",
         limit: BROKER_PARTITIONS_MAX as u64,
-        remedy: "delete topics, add brokers, or ask for fewer partitions",
+        remedy: "delete topics, add brokers, or request fewer partitions",
     }
 }

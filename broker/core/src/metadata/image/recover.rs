@@ -9,11 +9,11 @@ use crate::metadata::entities::AdminState;
 use crate::metadata::rejected::Rejected;
 
 impl Image {
-    /// Retires every other broker and makes `survivor` the only replica of every partition, with a recorded loss. Topics
-    /// keep their replication factors.
+    /// Retires every other broker and makes `survivor` the only replica of every partition, with a
+    /// recorded loss. Topics keep their replication factors.
     ///
-    /// The lost majority may have committed changes that this image lacks, so every counter skips a gap. Producer names are
-    /// forgotten because their epochs may have risen.
+    /// The lost majority may have committed changes that this image lacks, so every counter skips a
+    /// gap. Producer names are dropped because their epochs may have risen.
     pub fn recovered(mut self, survivor: BrokerId) -> Result<Image, Rejected> {
         let mut replicas = 0;
         for topic in self.all_topics_mut().map(Arc::make_mut) {

@@ -106,7 +106,7 @@ impl Image {
         let Some(partition) = self.partition_mut(key) else {
             return false;
         };
-        // Leave room for many later epochs.
+        // Leave headroom for many later epochs.
         if head.start > head.end || head.leader_epoch.0 > COUNTER_MAX / 2 {
             return false;
         }

@@ -40,7 +40,7 @@ fn assert_rejected(image: &Image, command: Command, reason: &str, message: &str)
         (error.reason().name(), error.to_string().as_str()),
         (reason, message)
     );
-    assert_eq!(&after, image, "a refused command has changed something");
+    assert_eq!(&after, image, "a rejected command changed the image");
 }
 
 fn update(image: &Image, topic: &str, change: impl FnOnce(&mut UpdateTopic)) -> Command {
@@ -134,7 +134,7 @@ fn registering_raises_the_epoch_of_every_partition_that_the_broker_leads() {
     assert_eq!(
         topic.revision,
         Revision(3),
-        "leaders are no change of the topic"
+        "leader changes do not bump the topic's revision"
     );
 }
 
@@ -336,7 +336,7 @@ fn an_invalid_topic_is_rejected_with_the_reason() {
         "INVALID_FIELD",
         "replication_factor is \"16\"; give 1 to 15",
     );
-    let message = "replication_factor is 2, there are 1 brokers; ask for fewer or add brokers";
+    let message = "replication_factor is 2, there are 1 brokers; lower it or add brokers";
     check(factor(2), "NOT_ENOUGH_BROKERS", message);
     let mut config = create("x", 3, 1);
     config.config.segment_bytes = Some(1);
@@ -359,7 +359,7 @@ fn a_broker_takes_a_bounded_number_of_partitions() {
         );
     }
     let message = "partitions on one broker are limited to 100000; delete topics, add brokers, or \
-                   ask for fewer partitions";
+                   request fewer partitions";
     assert_rejected(
         &image,
         Command::CreateTopic(create("x", 99, 1)),

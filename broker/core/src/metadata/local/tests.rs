@@ -303,7 +303,7 @@ fn new_metadata_starts_with_the_given_image_and_never_overwrites() {
     assert_recovers(&disk.crash(Survival::Nothing), &image);
     let before = disk.files();
     let error = LocalBackend::create_with(Arc::new(disk.clone()), Image::default()).unwrap_err();
-    let message = "metadata/log already exists; give an empty data directory";
+    let message = "metadata/log already exists; use an empty data directory";
     assert_eq!(error.to_string(), message);
     assert_eq!(disk.files(), before);
 }
@@ -410,7 +410,7 @@ fn missing_metadata_next_to_data_prevents_startup() {
         disk.create_dir_all(Path::new(remaining_dir)).unwrap();
         let error = assert_open_fails(&disk, LOG);
         let expected = format!(
-            "metadata/log is damaged at byte 0: the file is missing, but {remaining_dir} is there; {REMEDY}"
+            "metadata/log is damaged at byte 0: the file is missing, but {remaining_dir} exists; {REMEDY}"
         );
         assert_eq!(error, expected);
     }

@@ -58,7 +58,7 @@ pub(super) fn read_frame(
     bytes: &[u8],
     message_bytes_max: usize,
 ) -> Result<Frame<'_>, &'static str> {
-    let truncated = "a frame is cut short";
+    let truncated = "a frame is truncated";
     let (len, rest) = bytes.split_first_chunk::<4>().ok_or(truncated)?;
     let (crc, rest) = rest.split_first_chunk::<4>().ok_or(truncated)?;
     let (number, rest) = rest.split_first_chunk::<8>().ok_or(truncated)?;
@@ -97,7 +97,7 @@ pub(super) fn new_log(format: Format, generation: u64, number: u64, snapshot: &[
 
 /// Reads a log's header and returns its format version and generation.
 pub(super) fn read_header(bytes: &[u8]) -> Result<(u32, u64), &'static str> {
-    let truncated = "the header is cut short";
+    let truncated = "the header is truncated";
     let (covered, rest) = bytes
         .split_at_checked(FILE_HEADER_BYTES - 4)
         .ok_or(truncated)?;
@@ -106,7 +106,7 @@ pub(super) fn read_header(bytes: &[u8]) -> Result<(u32, u64), &'static str> {
     let (version, rest) = rest.split_first_chunk::<4>().ok_or(truncated)?;
     let generation = rest.first_chunk::<8>().ok_or(truncated)?;
     if magic != MAGIC {
-        return Err("it does not begin as a metadata log does");
+        return Err("the file is not a metadata log");
     }
     if crc32c(covered) != u32::from_le_bytes(*crc) {
         return Err("the header's CRC-32C differs");

@@ -78,7 +78,7 @@ pub(super) fn read<'a>(
     let marked_end =
         marked_end(generation, snapshot_end, synced).map_err(|detail| damage(0, &detail))?;
     if bytes.len() < marked_end {
-        let detail = format!("the file ends there, {marked_end} bytes were synced");
+        let detail = format!("the file ends here, but {marked_end} bytes were synced");
         return Err(damage(bytes.len(), &detail));
     }
     let snapshot = Entry {

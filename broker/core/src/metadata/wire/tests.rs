@@ -300,7 +300,7 @@ proptest! {
     }
 
     #[test]
-    fn hostile_bytes_are_refused_or_read_but_never_panic(
+    fn decoding_arbitrary_bytes_never_panics(
         bytes in proptest::collection::vec(any::<u8>(), 0..200),
     ) {
         drop(decode_command(&bytes));
@@ -308,7 +308,7 @@ proptest! {
     }
 
     #[test]
-    fn a_damaged_image_is_refused_or_read_but_never_panics(
+    fn decoding_a_damaged_image_never_panics(
         commands in proptest::collection::vec(command(), 0..40),
         at in any::<prop::sample::Index>(),
         byte in any::<u8>(),

@@ -535,7 +535,7 @@ impl Cluster {
         assert_eq!(
             leader,
             broker,
-            "two lead in term {}",
+            "two leaders in term {}",
             quorum.hard_state.term()
         );
         if let Some((&index, &(term, _))) = self.committed.last_key_value()

@@ -110,7 +110,8 @@ impl IsrTracker {
         self.followers.contains_key(&peer)
     }
 
-    /// Returns the followers that are in the ISR or may join it at any moment.
+    /// Returns the followers that are in the ISR or may join it at any moment (Kafka's maximal
+    /// ISR).
     pub(super) fn effective_isr(&self) -> impl Iterator<Item = Peer> {
         self.effective_isr_progress().map(|(peer, _)| *peer)
     }
@@ -127,7 +128,7 @@ impl IsrTracker {
         })
     }
 
-    /// Returns the minimum stored end over the counted followers and `leader_end`.
+    /// Returns the minimum stored end over the effective ISR and `leader_end`.
     pub(super) fn min_stored_end(&self, leader_end: Offset) -> Offset {
         self.effective_isr_progress()
             .fold(leader_end, |min, (_, follower)| {

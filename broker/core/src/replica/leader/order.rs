@@ -68,7 +68,7 @@ mod tests {
         windows.advance(at(0, 0));
         assert!(
             windows.is_next(at(0, 1)),
-            "refused for another reason, so not advanced"
+            "rejected for another reason, so not advanced"
         );
         assert!(!windows.is_next(at(0, 2)));
         assert!(!windows.is_next(at(0, 3)));

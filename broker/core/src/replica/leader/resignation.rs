@@ -17,7 +17,8 @@ pub struct UnverifiedLeader {
 
 impl UnverifiedLeader {
     /// Whether this follower may hold acknowledged records that the leader lacks. If so, it is not
-    /// told to truncate until a complete replica has confirmed the leader's log or taken over.
+    /// instructed to truncate until a complete replica has confirmed the leader's log or taken
+    /// over.
     pub fn is_behind(&self, fetch: &Fetch) -> bool {
         let end = LogEnd {
             leader_epoch: fetch.last_epoch,

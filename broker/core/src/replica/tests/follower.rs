@@ -189,7 +189,7 @@ fn an_acks_all_append_waits_for_the_slowest_in_sync_replica() {
     assert_eq!(
         leader.replica.high_watermark(),
         Offset::new(4),
-        "the follower has left the set"
+        "the follower has left the ISR"
     );
 }
 

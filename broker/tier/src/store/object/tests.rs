@@ -42,7 +42,7 @@ fn store_errors_map_to_error_kinds() {
     let check = |error: opendal::Error, kind| {
         assert_eq!(to_store_error("read", "k", &error).kind, kind, "{error}");
     };
-    let error = |kind| opendal::Error::new(kind, "said");
+    let error = |kind| opendal::Error::new(kind, "message");
     check(error(ErrorKind::NotFound), StoreErrorKind::NotFound);
     check(error(ErrorKind::ConditionNotMatch), StoreErrorKind::Exists);
     check(error(ErrorKind::AlreadyExists), StoreErrorKind::Exists);

@@ -28,7 +28,7 @@ pub(crate) struct ListArgs {
 pub(crate) struct MoveArgs {
     /// `name` or `namespace/name`
     topic: String,
-    /// The partition
+    /// Partition number
     partition: u32,
     /// Comma-separated broker ids, one per replica; the first is the preferred leader
     #[arg(
@@ -50,7 +50,7 @@ pub(crate) struct MoveArgs {
 pub(crate) struct ElectArgs {
     /// `name` or `namespace/name`
     topic: String,
-    /// The partition
+    /// Partition number
     partition: u32,
     /// Id of a live broker that holds a replica
     #[arg(long, value_name = "ID")]

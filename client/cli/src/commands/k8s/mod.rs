@@ -70,7 +70,7 @@ impl AllArgs {
     fn namespace(&self, kubernetes: &Kubernetes, session: &Session) -> Outcome<Option<String>> {
         match (self.all_namespaces, session.namespace_flag()) {
             (true, Some(_)) => Err(Failure::usage("-n and -A cannot be used together")
-                .fix("give -n NAMESPACE for one, or -A for all")),
+                .fix("pass -n NAMESPACE for one, or -A for all")),
             (true, None) => Ok(None),
             (false, given) => Ok(Some(kubernetes.namespace(given))),
         }

@@ -21,7 +21,7 @@ use crate::units::format_count;
 /// Records not read back within this time after the last send count as lost.
 const READ_BACK_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Send and read
+/// Measure latency from producer to consumer
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Examples:
@@ -100,7 +100,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     report.print(args.output)
 }
 
-/// The values of one run, which lets a reader verify what it receives.
+/// Generates the values of one run, and lets a reader verify those it receives.
 #[derive(Clone)]
 struct Load {
     run: u16,
@@ -202,7 +202,7 @@ impl Reader {
                 }
                 () = tokio::time::sleep_until(deadline), if expected.is_some() => {
                     let (read, sent) = (self.latency.len(), expected.unwrap_or_default());
-                    return Err(Failure::new("not every record came back")
+                    return Err(Failure::new("not every record was read back")
                         .why(format!("{} of {} were read", format_count(read), format_count(sent)))
                         .fix("run `headwater cluster health`")
                         .exit(Exit::Partial));

@@ -35,7 +35,7 @@ pub(crate) enum Command {
 /// Report format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum ReportFormat {
-    /// For people
+    /// Human-readable text
     Text,
     /// One JSON document
     Json,
@@ -64,7 +64,7 @@ pub(crate) struct RecordArgs {
     /// Size of a batch before compression
     #[arg(long, value_name = "SIZE", default_value = "256KiB", value_parser = parse_bytes)]
     batch_size: u64,
-    /// How long a batch waits for more records
+    /// Time that a batch waits for more records
     #[arg(long, value_name = "TIME", default_value = "0ms", value_parser = parse_duration)]
     linger: Duration,
     /// Codec of the batches: none, gzip, snappy, lz4 or zstd

@@ -9,7 +9,8 @@ use crate::failure::{Failure, Outcome};
 use crate::session::Session;
 use crate::signal::interrupted;
 
-/// Independent of `topics.partitions`, so that measurements of different clusters can be compared.
+/// Partition count of a temporary topic. Independent of `topics.partitions`, so that measurements
+/// of different clusters can be compared.
 const PARTITIONS_DEFAULT: u32 = 6;
 
 /// The point at which a batch counts as stored.

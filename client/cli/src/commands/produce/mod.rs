@@ -47,7 +47,7 @@ After a failure the output says how many records from the start are stored; --sk
 /// Input format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum InputFormat {
-    /// A record a line: its value, or key and value with --key-separator
+    /// One record per line: its value, or key and value with --key-separator
     Text,
     /// JSON objects that describe a record each
     Ndjson,
@@ -60,9 +60,9 @@ enum InputFormat {
 /// The point at which a batch is acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum AcksArg {
-    /// When every in-sync replica has stored it
+    /// After every in-sync replica has stored it
     All,
-    /// When the leader has stored it
+    /// After the leader has stored it
     Leader,
     /// At once, before it is stored
     None,
@@ -149,7 +149,7 @@ pub(crate) struct Args {
     /// Size of a batch before compression
     #[arg(long, value_name = "SIZE", default_value = "256KiB", value_parser = parse_bytes)]
     batch_size: u64,
-    /// How long a batch waits for more records
+    /// Time that a batch waits for more records
     #[arg(long, value_name = "TIME", default_value = "0ms", value_parser = parse_duration)]
     linger: std::time::Duration,
     /// Maximum records per second
@@ -192,7 +192,7 @@ impl Args {
         }
         if self.key_separator.as_deref() == Some("") {
             return Err(Failure::usage("--key-separator is empty")
-                .fix("give the text between key and value, such as --key-separator :"));
+                .fix("pass the text between key and value, such as --key-separator :"));
         }
         // Raw input is never converted. UTF-8 is accepted because it implies no conversion.
         if format == InputFormat::Raw && self.encoding.is_some_and(|it| it != encoding_rs::UTF_8) {

@@ -151,7 +151,7 @@ impl ReadBack {
         let mut notes = Vec::new();
         if read_count < self.seen.len() {
             notes.push(
-                "an earlier load was cut short, or records were deleted; remove the data \
+                "an earlier load was interrupted, or records were deleted; remove the data \
                  directory to start afresh"
                     .to_owned(),
             );

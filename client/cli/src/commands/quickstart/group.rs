@@ -86,7 +86,7 @@ pub(super) async fn consume_as_group(console: &Console<'_>, client: &Client) -> 
             pluralize(progress.duplicates, "record")
         );
         return Err(
-            Failure::new(what).why("the broker or this program has an error; please report it")
+            Failure::new(what).why("this is a bug in the broker or this program; please report it")
         );
     }
     let what = format!(

@@ -37,7 +37,7 @@ impl Printable for ReportView {
 
 fn heading(report: &RestoreReport) -> String {
     let snapshot = match (report.snapshot_revision, &report.snapshot_time) {
-        (None, _) => "none; topics are as their own objects say".to_owned(),
+        (None, _) => "none; topics are restored from their own objects".to_owned(),
         (Some(revision), None) => format!("revision {revision}"),
         (Some(revision), Some(time)) => format!("revision {revision}, written {time}"),
     };
@@ -145,7 +145,7 @@ fn notes(report: &RestoreReport) -> Option<String> {
     }
     for object in &report.unread_objects {
         lines.push(format!(
-            "{} {}; an older one counted",
+            "{} {}; an older one was used",
             object.object, object.why
         ));
     }

@@ -52,7 +52,7 @@ pub(super) async fn preview(
     }
     let message = message(&effect);
     if effect.needs_confirmation && !yes {
-        return session.ui.confirm(&format!("{message}. Go on?"), false);
+        return session.ui.confirm(&format!("{message}. Continue?"), false);
     }
     session.ui.note(message);
     Ok(())

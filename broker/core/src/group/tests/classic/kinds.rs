@@ -125,8 +125,8 @@ fn a_join_over_a_limit_is_rejected_with_that_limit() {
     };
     let many = vec![""; 33];
     for (join, text) in [
-        (protocols(&[]), "none is given"),
-        (protocols(&many), "33 are given, at most 32"),
+        (protocols(&[]), "none specified"),
+        (protocols(&many), "33 specified, at most 32"),
         (vec![long], "at most 1048576"),
     ]
     .map(|(protocols, text)| {

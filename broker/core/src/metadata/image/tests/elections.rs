@@ -35,7 +35,7 @@ pub(super) fn state(image: &Image) -> String {
         "led by {} under {}, in sync {:?}, eligible {:?}",
         partition
             .leader
-            .map_or("nobody".to_owned(), |leader| leader.to_string()),
+            .map_or("none".to_owned(), |leader| leader.to_string()),
         partition.leader_epoch.0,
         numbers(&partition.isr),
         numbers(&partition.eligible)
@@ -125,12 +125,12 @@ fn the_last_in_sync_replica_stays_and_leads_when_it_is_back() {
     }
     assert_eq!(
         state(&image),
-        "led by nobody under 3, in sync [3], eligible [2]"
+        "led by none under 3, in sync [3], eligible [2]"
     );
     unfence(&mut image, 1);
     assert_eq!(
         state(&image),
-        "led by nobody under 3, in sync [3], eligible [2]"
+        "led by none under 3, in sync [3], eligible [2]"
     );
     let mut other = image.clone();
     unfence(&mut image, 3);
@@ -189,12 +189,12 @@ fn a_replica_that_may_have_lost_records_is_no_longer_eligible() {
     restart(&mut image, 2, LostWrites::Unsynced);
     assert_eq!(
         state(&image),
-        "led by nobody under 2, in sync [], eligible [1]"
+        "led by none under 2, in sync [], eligible [1]"
     );
     unfence(&mut image, 2);
     assert_eq!(
         state(&image),
-        "led by nobody under 2, in sync [], eligible [1]"
+        "led by none under 2, in sync [], eligible [1]"
     );
     unfence(&mut image, 1);
     assert_eq!(state(&image), "led by 1 under 3, in sync [1], eligible []");
@@ -231,7 +231,7 @@ fn after_a_power_loss(durability: Durability, lost_writes: LostWrites) -> Image 
 #[test]
 fn after_a_power_loss_the_longest_log_leads_once_all_have_reported() {
     let mut image = after_a_power_loss(Durability::Replicated, LostWrites::Unsynced);
-    let leaderless = "led by nobody under 3, in sync [], eligible []";
+    let leaderless = "led by none under 3, in sync [], eligible []";
     assert_eq!(state(&image), leaderless);
     let awaited = |image: &Image, broker| image.awaited_log_ends(BrokerId(broker)).count();
     assert_eq!(awaited(&image, 1), 1);
@@ -289,7 +289,7 @@ fn an_out_of_sync_replica_leads_if_it_kept_what_all_others_lost() {
     unfence(&mut image, 1);
     assert_eq!(
         state(&image),
-        "led by nobody under 2, in sync [], eligible []"
+        "led by none under 2, in sync [], eligible []"
     );
     report_log_end(&mut image, 3, 0, 70);
     assert_eq!(state(&image), "led by 3 under 3, in sync [3], eligible []");
@@ -304,7 +304,7 @@ fn a_restarted_broker_must_report_its_log_end_again() {
     report_log_end(&mut image, 3, 0, 60);
     assert_eq!(
         state(&image),
-        "led by nobody under 3, in sync [], eligible []"
+        "led by none under 3, in sync [], eligible []"
     );
     report_log_end(&mut image, 2, 0, 65);
     assert_eq!(state(&image), "led by 1 under 4, in sync [1], eligible []");
@@ -335,7 +335,7 @@ fn no_leader_is_elected_automatically_after_synced_writes_were_lost() {
     }
     assert_eq!(
         state(&image),
-        "led by nobody under 3, in sync [], eligible []"
+        "led by none under 3, in sync [], eligible []"
     );
 }
 

@@ -170,7 +170,7 @@ fn a_registration_raises_the_groups_topics_leader_epochs() {
 fn a_cluster_without_brokers_or_of_a_lower_level_has_no_groups_topic() {
     let mut image = Image::default();
     image.apply(&form()).unwrap();
-    let message = "replication_factor is 1, there are 0 brokers; ask for fewer or add brokers";
+    let message = "replication_factor is 1, there are 0 brokers; lower it or add brokers";
     assert_rejected(
         &image,
         create_groups_topic(ID),

@@ -132,6 +132,6 @@ fn more_replicas_than_brokers_are_rejected() {
     let change = update(&image, "orders", |update| {
         update.replication_factor = Some(4)
     });
-    let message = "replication_factor is 4, there are 3 brokers; ask for fewer or add brokers";
+    let message = "replication_factor is 4, there are 3 brokers; lower it or add brokers";
     assert_rejected(&image, change, "NOT_ENOUGH_BROKERS", message);
 }

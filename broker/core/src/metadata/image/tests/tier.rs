@@ -123,17 +123,17 @@ fn an_invalid_head_is_rejected_with_the_reason_and_changes_nothing() {
 
     for parent in [None, Some(3), Some(5)] {
         let wrong = TierHeadRejected::WrongParent { current: Some(4) };
-        let message = "the present head is 4; begin again from that one";
+        let message = "the current head is 4; retry from that one";
         check(1, TierHeadCommit { parent, ..good }, wrong, message);
     }
     let first = head_commit(Some(1), 1, head(5, 10, 30));
     let wrong = TierHeadRejected::WrongParent { current: None };
-    let message = "the present head is none; begin again from that one";
+    let message = "the current head is none; retry from that one";
     check(1, first, wrong, message);
 
     for number in [0, 3, 4] {
         let commit = head_commit(Some(4), 0, head(number, 10, 30));
-        let message = "the number is not above the present head's; take the next free one";
+        let message = "the number is not above the current head's; use the next free one";
         check(1, commit, TierHeadRejected::NumberNotIncreasing, message);
     }
     for (start, end) in [(9, 30), (10, 19), (31, 30)] {

@@ -51,7 +51,7 @@ pub(crate) async fn restart(args: RestartArgs, session: &Session) -> Outcome {
             args.data_dir.display()
         ))
         .exit(Exit::NotFound)
-        .fix("give the --data-dir of the running `headwater cluster start`")
+        .fix("pass the --data-dir of the running `headwater cluster start`")
     })?;
     let response = tokio::time::timeout(session.timeout, exchange(stream, args.broker))
         .await
@@ -85,8 +85,9 @@ async fn exchange(mut stream: UnixStream, broker: u16) -> io::Result<Response> {
     Ok(serde_json::from_slice(&response)?)
 }
 
-/// A name in Linux's abstract namespace. Unlike a socket file, it disappears with its process and works for a
-/// directory with a path of any length. Other systems get a file.
+/// Returns the control socket's name. On Linux it is in the abstract namespace: unlike a socket
+/// file, it disappears with its process and works for a directory path of any length. Other systems
+/// use a file.
 fn socket_name(dir: &Path) -> io::Result<PathBuf> {
     let metadata = dir.metadata()?;
     let name = format!("headwater-cluster-{}-{}", metadata.dev(), metadata.ino());

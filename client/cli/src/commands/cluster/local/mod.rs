@@ -236,7 +236,8 @@ impl Console<'_> {
         ))
     }
 
-    /// The path is absolute, because another terminal may be in another directory.
+    /// Returns the command that restarts `broker`. Its path is absolute, because another terminal
+    /// may be in another directory.
     fn restart_command(&self, broker: &LocalBroker) -> String {
         let dir = &self.layout.dir;
         let dir = std::path::absolute(dir).unwrap_or_else(|_| dir.clone());

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::commands::local::{self, LocalArgs};
 use crate::failure::{Failure, Outcome};
 
-/// Ports tried for one listener.
+/// Maximum number of ports tried for one listener.
 const ATTEMPTS_MAX: usize = 1000;
 
 /// A broker's listen addresses, as stored in its configuration file.
@@ -20,8 +20,9 @@ pub(super) struct Listen {
     pub(super) kafka: SocketAddr,
 }
 
-/// Returns the addresses of `count` brokers, of which the first have `stored` ones. A flag gives the first broker's
-/// address, and the others take the next free ports. A stored address is kept unless its flag names another.
+/// Returns the addresses of `count` brokers; `stored` holds those of the existing ones. A flag sets
+/// the first broker's address, and the others take the next free ports. A stored address is kept
+/// unless its flag specifies another.
 pub(super) fn assign(args: &LocalArgs, stored: &[Listen], count: u16) -> Outcome<Vec<Listen>> {
     args.check_addresses()?;
     let kept = |flag: Option<SocketAddr>, field: fn(&Listen) -> SocketAddr| {

@@ -56,7 +56,8 @@ pub(super) async fn collect(
     }
 }
 
-/// The logs of Headwater's containers by file name. A restarted container also has a previous log.
+/// Returns the log requests for Headwater's containers, by file name. A restarted container also
+/// has a previous log.
 fn logs_of(pod: &Pod, lines: u32) -> Vec<(String, LogParams)> {
     let mut logs = Vec::new();
     for container in pod.spec.iter().flat_map(|spec| &spec.containers) {

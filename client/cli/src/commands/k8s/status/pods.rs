@@ -139,7 +139,7 @@ fn remarks(pod: &Pod, containers: &[&ContainerStatus]) -> Vec<String> {
     remarks
 }
 
-/// The claims that are labelled as the cluster's, named in its status, or used by its pods.
+/// Returns the claims that are labelled as the cluster's, named in its status, or used by its pods.
 pub(super) fn claims(
     cluster: &Cluster,
     pods: &[&Pod],

@@ -105,7 +105,8 @@ fn deduplicate(warnings: Vec<WarningView>) -> Vec<WarningView> {
     merged
 }
 
-/// Old and new event APIs store this time in different fields.
+/// Returns the time of the event's last occurrence. Old and new event APIs store it in different
+/// fields.
 fn last_seen(event: &Event) -> Timestamp {
     let series = event
         .series
