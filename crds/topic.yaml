@@ -52,13 +52,13 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: 'A topic of a Headwater cluster: a named log in partitions. Its name in the cluster is namespace/name. Deleting the resource keeps the records unless spec.deletionPolicy is Delete.'
+        description: 'A topic in a Headwater cluster: a named, partitioned log. Its name in the cluster is namespace/name. Deleting the resource keeps the records unless spec.deletionPolicy is Delete.'
         properties:
           spec:
-            description: What a topic shall be.
+            description: The desired state of a topic.
             properties:
               clusterRef:
-                description: The Cluster that holds the topic. Cannot be changed once the topic exists.
+                description: The Cluster that hosts the topic. Cannot be changed once the topic exists.
                 properties:
                   name:
                     description: Name of the Cluster.
@@ -67,8 +67,8 @@ spec:
                     type: string
                   namespace:
                     description: |-
-                      Namespace of the Cluster. Unset: that of this resource. The Cluster must allow it by
-                      `spec.topicNamespaces`.
+                      Namespace of the Cluster. Defaults to this resource's namespace. The Cluster must allow this
+                      resource's namespace in `spec.topicNamespaces`.
                     maxLength: 63
                     minLength: 1
                     nullable: true
@@ -77,7 +77,7 @@ spec:
                 - name
                 type: object
               compression:
-                description: How the broker compresses batches that it builds itself.
+                description: Compression codec for batches that the broker builds itself.
                 enum:
                 - none
                 - gzip
@@ -90,8 +90,9 @@ spec:
                 additionalProperties:
                   x-kubernetes-int-or-string: true
                 description: |-
-                  The rest of a topic's settings: `segment_bytes`, `segment_time`, `timestamp_ahead_max` and
-                  `cleanup_policy`, with values as in the broker's configuration, such as `64MiB` and `1d`.
+                  Additional topic settings: `segment_bytes`, `segment_time`, `timestamp_ahead_max` and
+                  `cleanup_policy`. Values use the syntax of the broker configuration, such as `64MiB` and
+                  `1d`.
                 maxProperties: 64
                 type: object
                 x-kubernetes-validations:
@@ -100,14 +101,14 @@ spec:
               deletionPolicy:
                 default: Retain
                 description: |-
-                  What becomes of the records when this resource is deleted: `Retain` keeps them, and applying
-                  the resource again finds them; `Delete` deletes the topic, for good.
+                  Determines whether the records are deleted with this resource. `Retain` keeps the topic, and
+                  applying the resource again adopts it. `Delete` deletes the topic permanently.
                 enum:
                 - Retain
                 - Delete
                 type: string
               durability:
-                description: When a batch counts as stored.
+                description: Determines when a batch is considered stored.
                 enum:
                 - fsync
                 - replicated
@@ -115,24 +116,25 @@ spec:
                 type: string
               localRetention:
                 description: |-
-                  How long copies of what is in the tier stay on the brokers' disks; after that they are read
-                  from the tier. Copies that are gone do not come back. Changed without a restart.
+                  Retention limits for local copies of segments that are in the tier. Once a local copy is
+                  deleted, its records are read from the tier, and the copy is not restored. Changes take
+                  effect without a restart.
                 nullable: true
                 properties:
                   size:
                     description: |-
-                      Drop the oldest copies while a partition takes more than this on a broker's disk: as in
-                      `retention`, such as `5Gi`, or `0` for as soon as they are in the tier, or `unlimited`.
-                      Unset: the cluster's default.
+                      Size of a partition on a broker's disk above which the oldest local copies are deleted, in
+                      the same format as in `retention`, such as `5Gi` or `unlimited`. `0` deletes them as soon as
+                      they are uploaded. If unset, the cluster default applies.
                     maxLength: 24
                     nullable: true
                     pattern: ^([0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?|forever|unlimited|unbounded|-1)$
                     x-kubernetes-int-or-string: true
                   time:
                     description: |-
-                      Drop copies this long after the records were appended: as in `retention`, such as `12h`, or
-                      `0s` for as soon as they are in the tier, or `forever` for as long as the records. Unset: the
-                      cluster's default.
+                      Time after the append at which local copies are deleted, in the same format as in
+                      `retention`, such as `12h`. `0s` deletes them as soon as they are uploaded, and `forever`
+                      keeps them as long as the records are retained. If unset, the cluster default applies.
                     maxLength: 24
                     nullable: true
                     pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0|forever|unlimited|unbounded|-1)$
@@ -140,16 +142,16 @@ spec:
                 type: object
               maxMessageBytes:
                 description: |-
-                  The largest batch that is accepted, as stored, such as `1Mi`; from 1Ki to 16Mi. Unset: the
-                  cluster's default.
+                  Maximum size of a batch as stored, such as `1Mi`. Must be between 1Ki and 16Mi. If unset,
+                  the cluster default applies.
                 maxLength: 24
                 nullable: true
                 pattern: ^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$
                 x-kubernetes-int-or-string: true
               minInSyncReplicas:
                 description: |-
-                  Refuse writes that ask for all acknowledgements while fewer replicas than this are in sync.
-                  Unset: the cluster's rule, shown in `status.effective`.
+                  Minimum number of in-sync replicas required to accept writes with `acks=all`. If unset, the
+                  cluster default applies; see `status.effective`.
                 format: int32
                 maximum: 15.0
                 minimum: 1.0
@@ -158,37 +160,39 @@ spec:
               partitions:
                 default: 1
                 description: |-
-                  How many partitions. Once the topic exists it can be raised, never lowered. Raising it sends
-                  keys to other partitions from then on.
+                  Number of partitions. Once the topic exists, it can be increased but not decreased.
+                  Increasing it changes the mapping of keys to partitions for new records.
                 format: int32
                 maximum: 10000.0
                 minimum: 1.0
                 type: integer
               replicationFactor:
                 description: |-
-                  How many brokers hold each partition. Can be changed on a live topic, see `status.plan`.
-                  Unset: a new topic gets 3, or one for each broker of a smaller cluster, and keeps that number.
+                  Number of replicas of each partition. Can be changed on a live topic; see `status.plan`. If
+                  unset, a new topic gets 3 replicas, or one per broker in a smaller cluster, and keeps that
+                  number.
                 format: int32
                 maximum: 15.0
                 minimum: 1.0
                 nullable: true
                 type: integer
               retention:
-                description: How long records are kept. Changed without a restart.
+                description: Retention limits for records. Changes take effect without a restart.
                 nullable: true
                 properties:
                   size:
                     description: |-
-                      Delete the oldest segments while a partition is larger than this: bytes, or a number with a
-                      unit such as `50Gi` or `50G`, or `unlimited`. Unset: the cluster's default.
+                      Partition size above which the oldest segments are deleted: a number of bytes, a quantity
+                      such as `50Gi` or `50G`, or `unlimited`. If unset, the cluster default applies.
                     maxLength: 24
                     nullable: true
                     pattern: ^([0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?|forever|unlimited|unbounded|-1)$
                     x-kubernetes-int-or-string: true
                   time:
                     description: |-
-                      Delete records this long after they were appended: numbers with `ms`, `s`, `m`, `h`, `d` or
-                      `w` such as `7d` or `1h30m`, or `forever`. Unset: the cluster's default.
+                      Time after which appended records are deleted: a duration with the units `ms`, `s`, `m`,
+                      `h`, `d` or `w`, such as `7d` or `1h30m`, or `forever`. If unset, the cluster default
+                      applies.
                     maxLength: 24
                     nullable: true
                     pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0|forever|unlimited|unbounded|-1)$
@@ -196,24 +200,24 @@ spec:
                 type: object
               tiering:
                 description: |-
-                  Whether sealed segments are uploaded to the Cluster's tier. Turning it off uploads nothing
-                  more; what is in the tier stays there and stays readable until retention takes it. Without
-                  effect in a Cluster without `spec.tier`. Unset: the cluster's default. Changed without a
-                  restart.
+                  Whether sealed segments are uploaded to the Cluster's tier. Disabling it stops further
+                  uploads; data already in the tier remains readable until retention deletes it. Has no effect
+                  unless the Cluster sets `spec.tier`. If unset, the cluster default applies. Changes take
+                  effect without a restart.
                 nullable: true
                 type: boolean
               topicName:
                 description: |-
-                  Name of the topic in the cluster, within this resource's namespace: letters, digits, `.`,
-                  `_` and `-`. Unset: the resource's name. Cannot be changed once the topic
-                  exists. Names that begin with `__headwater` are the cluster's own.
+                  Name of the topic in the cluster, scoped to this resource's namespace. May contain letters,
+                  digits, `.`, `_` and `-`. Defaults to the resource's name. Cannot be changed once the topic
+                  exists. Names that start with `__headwater` are reserved.
                 maxLength: 249
                 minLength: 1
                 nullable: true
                 pattern: ^[a-zA-Z0-9._-]+$
                 type: string
                 x-kubernetes-validations:
-                - message: 'spec.topicName cannot be `.` or `..` or begin with `__headwater`: those names are the cluster''s own'
+                - message: 'spec.topicName cannot be `.` or `..` or begin with `__headwater`: those names are reserved'
                   rule: '!self.startsWith(''__headwater'') && self != ''.'' && self != ''..'''
             required:
             - clusterRef
@@ -222,11 +226,11 @@ spec:
             - message: 'spec.minInSyncReplicas cannot exceed spec.replicationFactor: no batch could be stored'
               rule: '!has(self.replicationFactor) || !has(self.minInSyncReplicas) || self.minInSyncReplicas <= self.replicationFactor'
           status:
-            description: What the topic is. Holds nothing that moves with traffic.
+            description: The most recently observed state of a topic. It has no fields that change with traffic.
             nullable: true
             properties:
               conditions:
-                description: Ready, Reconciling and Stalled.
+                description: The Ready, Reconciling and Stalled conditions.
                 items:
                   description: Condition contains details for one aspect of the current state of this API Resource.
                   properties:
@@ -262,43 +266,41 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               effective:
-                description: The settings in force, defaults included.
+                description: The effective settings, including defaults.
                 nullable: true
                 properties:
                   compression:
-                    description: How the broker compresses the batches that it builds itself.
+                    description: Compression codec for batches that the broker builds itself.
                     type: string
                   durability:
-                    description: When a batch counts as stored.
+                    description: Determines when a batch is considered stored.
                     type: string
                   localRetentionSize:
                     description: |-
-                      The oldest copies of what is in the tier leave a broker's disk while a partition takes more
-                      than this there.
+                      Size of a partition on a broker's disk above which the oldest local copies of tiered
+                      segments are deleted.
                     nullable: true
                     type: string
                   localRetentionTime:
-                    description: |-
-                      Copies of what is in the tier leave the brokers' disks this long after the records were
-                      appended.
+                    description: Time after the append at which local copies of tiered segments are deleted.
                     nullable: true
                     type: string
                   maxMessageBytes:
-                    description: The largest batch that is accepted.
+                    description: Maximum size of a batch.
                     type: string
                   minInSyncReplicas:
-                    description: Fewer in-sync replicas than this, and writes are refused.
+                    description: Minimum number of in-sync replicas required to accept writes.
                     format: int32
                     type: integer
                   replicationFactor:
-                    description: How many brokers hold each partition.
+                    description: Number of replicas of each partition.
                     format: int32
                     type: integer
                   retentionSize:
-                    description: The oldest segments are deleted while a partition is larger than this.
+                    description: Partition size above which the oldest segments are deleted.
                     type: string
                   retentionTime:
-                    description: Records are deleted this long after they were appended.
+                    description: Time after which appended records are deleted.
                     type: string
                   tiering:
                     description: Whether sealed segments are uploaded, if the Cluster has a tier.
@@ -314,30 +316,30 @@ spec:
                 - retentionTime
                 type: object
               inSyncPartitions:
-                description: How many of them have a leader and all replicas in sync.
+                description: Number of partitions that have a leader and all replicas in sync.
                 format: int32
                 nullable: true
                 type: integer
               leaders:
-                description: Broker ids of the leaders in the order of the partitions, up to 64 partitions.
+                description: Broker ID of each partition's leader, in partition order, for up to 64 partitions.
                 items:
                   format: int32
                   type: integer
                 type: array
               observedGeneration:
-                description: The generation of the spec that this status is about.
+                description: The generation of the spec that this status reflects.
                 format: int64
                 nullable: true
                 type: integer
               partitions:
-                description: How many partitions there are.
+                description: Current number of partitions.
                 format: int32
                 nullable: true
                 type: integer
               plan:
                 description: |-
-                  A change of the replication factor that is under way or recommended. It is written before
-                  any data moves, and removed when all replicas are in sync.
+                  A replication factor change that is in progress or recommended. It is set before any data
+                  moves, and removed once all replicas are in sync.
                 nullable: true
                 properties:
                   bytes:
@@ -345,21 +347,21 @@ spec:
                     format: int64
                     type: integer
                   from:
-                    description: The replication factor before.
+                    description: Replication factor before the change.
                     format: int32
                     type: integer
                   minutes:
-                    description: Estimated minutes of copying, at an assumed 50 MiB a second.
+                    description: Estimated copy time in minutes, assuming 50 MiB per second.
                     format: int64
                     type: integer
                   requested:
-                    description: Whether `spec.replicationFactor` asks for it. Otherwise it is a recommendation.
+                    description: True if `spec.replicationFactor` requests the change, false if it is only a recommendation.
                     type: boolean
                   risk:
-                    description: What can go wrong during or after the change.
+                    description: Description of the risks during and after the change.
                     type: string
                   to:
-                    description: The replication factor afterwards.
+                    description: Replication factor after the change.
                     format: int32
                     type: integer
                 required:
@@ -373,14 +375,14 @@ spec:
               problemPartitions:
                 description: The first 16 partitions that are not in sync.
                 items:
-                  description: A partition that is not as it should be.
+                  description: An unhealthy partition.
                   properties:
                     partition:
-                      description: Its number.
+                      description: Index of the partition.
                       format: int32
                       type: integer
                     problem:
-                      description: What is wrong with it.
+                      description: Description of the problem.
                       type: string
                   required:
                   - partition
@@ -388,11 +390,11 @@ spec:
                   type: object
                 type: array
               topicId:
-                description: The topic's UUID. A topic that is deleted and made again has another.
+                description: UUID of the topic. It changes if the topic is deleted and recreated.
                 nullable: true
                 type: string
               topicName:
-                description: The topic's name in the cluster, `namespace/name`.
+                description: Name of the topic in the cluster, as `namespace/name`.
                 nullable: true
                 type: string
             type: object
@@ -408,7 +410,7 @@ spec:
           message: 'spec.topicName cannot be changed once the topic exists: a topic cannot be renamed; declare a new Topic instead'
           rule: '!has(oldSelf.status) || !has(oldSelf.status.topicId) || (has(self.spec.topicName) ? self.spec.topicName : self.metadata.name) == (has(oldSelf.spec.topicName) ? oldSelf.spec.topicName : oldSelf.metadata.name)'
         - fieldPath: .spec.partitions
-          message: 'spec.partitions cannot be less than status.partitions, and is 1 if it is not set: a partition that went away would take its records with it'
+          message: 'spec.partitions cannot be less than status.partitions, and is 1 if it is not set: removing a partition would delete its records'
           rule: '!has(oldSelf.status) || !has(oldSelf.status.partitions) || self.spec.partitions >= oldSelf.status.partitions || self.spec.partitions >= oldSelf.spec.partitions'
     selectableFields:
     - jsonPath: .spec.clusterRef.name

@@ -39,23 +39,23 @@ pub use tier::PartitionTier;
 use tokio::sync::{Mutex, watch};
 pub use verify::{VerifyEvent, VerifySummary};
 
-use crate::auth::{Action, Authorizer, Principal, Resource};
-use crate::clock::Clock;
 use crate::config::{Limits, Settings};
-use crate::contact::Contact;
-use crate::error::BrokerError;
-use crate::findings::{Findings, MissingTopics};
 use crate::group::Groups;
-use crate::memory::Memory;
 use crate::metadata::MetadataHandle;
-use crate::metrics::Metrics;
-pub use crate::partition::fetch::{FetchEntry, FetchParams, FetchedPartition, Payload};
-use crate::partition::registry::Registry;
-pub use crate::partition::route::{RemotePartition, Route};
-use crate::partition::tail::TailCache;
+use crate::peer::contact::Contact;
 use crate::peer::forward::Forwarding;
-use crate::session::Session;
-use crate::storage::Storage;
+use crate::runtime::auth::{Action, Authorizer, Principal, Resource};
+use crate::runtime::clock::Clock;
+use crate::runtime::error::BrokerError;
+use crate::runtime::findings::{Findings, MissingTopics};
+use crate::runtime::memory::Memory;
+use crate::runtime::metrics::Metrics;
+use crate::storage::data_dir::Storage;
+pub use crate::storage::partition::fetch::{FetchEntry, FetchParams, FetchedPartition, Payload};
+use crate::storage::partition::registry::Registry;
+pub use crate::storage::partition::route::{RemotePartition, Route};
+use crate::storage::partition::tail::TailCache;
+use crate::storage::session::Session;
 use crate::tier::BrokerTier;
 
 /// The listener name under which brokers register their client address.

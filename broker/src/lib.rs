@@ -1,49 +1,26 @@
-//! The Headwater broker: the async shell between the network and the storage threads.
+//! The Headwater broker: the async shell around `headwater-core`, `headwater-log` and
+//! `headwater-tier`, which make the decisions.
 //!
-//! A request arrives in `grpc/`, is translated to domain types there, passes the [`facade`]
-//! (authorisation, memory limits) and reaches the partition's storage thread in [`partition`]. All
-//! decisions about it are made in `headwater-core` and `headwater-log`; this crate only does I/O
-//! and routing.
+//! Each top-level module is a layer, and imports only those after it in this list: [`program`],
+//! [`protocol`], [`facade`], [`group`], [`peer`], [`config`], [`tier`], [`metadata`], [`storage`],
+//! [`runtime`].
 //!
 //! [`start`] embeds a broker in a program. [`run`] runs one until shutdown.
 
-pub mod admin_http;
-pub mod args;
-pub mod auth;
-pub mod clock;
 pub mod config;
-pub mod contact;
-#[cfg(test)]
-mod documentation;
-pub mod error;
 pub mod facade;
-pub mod findings;
 pub mod group;
-mod grpc;
-mod kafka;
-mod lifecycle;
-pub mod limits;
-pub mod memory;
 pub mod metadata;
-pub mod metrics;
-pub mod net;
-pub mod partition;
 pub mod peer;
 pub mod program;
-pub mod recover;
-pub mod replication;
-pub mod restore;
-mod rpc;
-mod secret;
-pub mod session;
-mod startup;
+pub mod protocol;
+pub mod runtime;
 pub mod storage;
-pub mod telemetry;
 pub mod tier;
 
 use std::future::Future;
 
-pub use startup::{Running, start, start_with_authorizer};
+pub use program::startup::{Running, start, start_with_authorizer};
 
 use crate::config::Settings;
 

@@ -1,4 +1,13 @@
-//! The program `headwater-broker`: arguments, signals, exit codes.
+//! The program `headwater-broker`: arguments, startup, signals and exit codes, and the offline
+//! commands that prepare a data directory.
+
+pub mod args;
+#[cfg(test)]
+pub(crate) mod documentation;
+pub mod recover;
+pub mod restore;
+pub(crate) mod startup;
+pub mod telemetry;
 
 use std::io::{self, Write as _};
 use std::process::ExitCode;
@@ -6,9 +15,8 @@ use std::process::ExitCode;
 use clap::Parser as _;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
-use crate::args::Args;
+use self::args::Args;
 use crate::config::{ConfigError, Machine, RawConfig, Settings, print};
-use crate::telemetry;
 
 /// Exit status after a requested stop.
 const STOPPED: u8 = 0;

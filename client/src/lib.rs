@@ -114,6 +114,8 @@
 //! consumers indefinitely. [`Error::OutcomeUnknown`] needs special care: the records may or may not
 //! have been stored, and the producer does not resend them.
 
+#![warn(missing_docs)]
+
 mod admin;
 mod backoff;
 mod brokers;

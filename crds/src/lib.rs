@@ -5,6 +5,8 @@
 //! validation rule that depends only on the resource itself, so most mistakes are rejected at
 //! `kubectl apply`.
 
+#![warn(missing_docs)]
+
 mod cluster;
 mod conditions;
 mod limits;

@@ -5,7 +5,6 @@ use std::process::Command;
 
 /// A program from outside this repository.
 #[derive(Clone, Copy, Debug)]
-#[expect(missing_docs, reason = "each variant is the name of a program")]
 pub enum Tool {
     Dpkg,
     Git,

@@ -16,7 +16,6 @@ mod topic_config;
 pub mod v1 {
     #![allow(
         clippy::all,
-        missing_docs,
         unreachable_pub,
         rustdoc::all,
         reason = "generated code; its style is the generator's"
@@ -30,7 +29,6 @@ pub mod internal {
     pub mod v1 {
         #![allow(
             clippy::all,
-            missing_docs,
             unreachable_pub,
             rustdoc::all,
             reason = "generated code; its style is the generator's"

@@ -67,7 +67,7 @@ pub enum ConfigError {
     MachineMemory(std::io::Error),
     /// The memory limit is too small for the other settings.
     #[error(transparent)]
-    Memory(#[from] crate::memory::MemoryLimitTooSmall),
+    Memory(#[from] crate::runtime::memory::MemoryLimitTooSmall),
 }
 
 /// Returns the text after the origin in an unknown-key message. A variable's origin already

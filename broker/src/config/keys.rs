@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use headwater_core::limits::{BROKER_PARTITIONS_MAX, TOPIC_PARTITIONS_MAX};
 use headwater_settings::{Form, Setting, TIME_MS_MAX, TOPIC_SETTINGS};
 
-use crate::limits::{GIB, KIB, MIB, SHARDS_MAX, TIB};
+use crate::runtime::limits::{GIB, KIB, MIB, SHARDS_MAX, TIB};
 
 /// One setting.
 #[derive(Clone, Copy, Debug)]

@@ -16,11 +16,11 @@ use super::settings::{
     Tier, TopicDefaults,
 };
 use super::value;
-use crate::limits::{
+use crate::runtime::limits::{
     CLIENT_PORT, JOURNAL_BLOCK_BYTES_MAX, KAFKA_PORT, TIER_BACKLOG_TOLERATED,
     TIER_FAILING_TOLERATED,
 };
-use crate::memory::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit};
+use crate::runtime::memory::{LimitSource, MemoryLimit, MemoryNeeds, MemorySplit};
 
 /// Properties of the host, from which `auto` values are derived.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -162,7 +162,8 @@ fn kafka(reader: &Reader<'_>) -> Result<KafkaListen, ConfigError> {
 fn storage(reader: &Reader<'_>, machine: &Machine) -> Result<Storage, ConfigError> {
     let shards = reader.number_or_auto("storage.shards")?;
     Ok(Storage {
-        shards: shards.unwrap_or_else(|| machine.cores.clamp(1, crate::limits::SHARDS_MAX)),
+        shards: shards
+            .unwrap_or_else(|| machine.cores.clamp(1, crate::runtime::limits::SHARDS_MAX)),
         open_files_max: reader.number("storage.open_files_max")?,
         background_sync_interval: reader.time("storage.background_sync_interval")?,
         retention_check_interval: reader.time("storage.retention_check_interval")?,

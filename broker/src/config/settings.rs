@@ -7,8 +7,8 @@ use std::time::Duration;
 use headwater_core::metadata::EffectiveConfig;
 use headwater_log::GuardLimits;
 
-use crate::limits::{DISK_GUARD_DIVISOR, LOW_WATER_BYTES_MAX, MIB, RESERVE_BYTES_MAX};
-use crate::memory::MemorySplit;
+use crate::runtime::limits::{DISK_GUARD_DIVISOR, LOW_WATER_BYTES_MAX, MIB, RESERVE_BYTES_MAX};
+use crate::runtime::memory::MemorySplit;
 pub use crate::tier::settings::Tier;
 
 /// The settings of one broker.
@@ -96,7 +96,7 @@ pub enum KafkaListen {
 /// Storage threads and files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Storage {
-    /// Threads that own partitions; 1 to [`crate::limits::SHARDS_MAX`].
+    /// Threads that own partitions; 1 to [`crate::runtime::limits::SHARDS_MAX`].
     pub shards: usize,
     /// Maximum number of open segment files.
     pub open_files_max: usize,
@@ -105,7 +105,7 @@ pub struct Storage {
     pub background_sync_interval: Duration,
     /// Interval between retention checks of all partitions.
     pub retention_check_interval: Duration,
-    /// Journal block size on a large disk. Always [`crate::limits::JOURNAL_BLOCK_BYTES_MAX`],
+    /// Journal block size on a large disk. Always [`crate::runtime::limits::JOURNAL_BLOCK_BYTES_MAX`],
     /// except in tests.
     pub journal_block_bytes_max: u64,
 }

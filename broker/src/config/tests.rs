@@ -6,8 +6,8 @@ use headwater_core::metadata::{Durability, Retention};
 use super::{
     ConfigError, KEYS, KafkaListen, Layers, LogFormat, Machine, RawConfig, Settings, print,
 };
-use crate::limits::{GIB, MIB};
-use crate::memory::{LimitSource, MemoryLimit};
+use crate::runtime::limits::{GIB, MIB};
+use crate::runtime::memory::{LimitSource, MemoryLimit};
 
 fn machine() -> Machine {
     Machine {

@@ -13,10 +13,10 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{Broker, Route};
-use crate::auth::{Action, Principal, Resource};
-use crate::error::BrokerError;
-use crate::limits::CONFLICT_RETRY_TIMEOUT;
-use crate::partition::published::PublishedState;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::CONFLICT_RETRY_TIMEOUT;
+use crate::storage::partition::published::PublishedState;
 
 /// A topic to be created.
 pub struct TopicPlan {
@@ -138,7 +138,7 @@ impl Broker {
             self.check_tier_is_shared("topic.replication_factor", topic)?;
         }
         let mut config = topic.config.clone();
-        config.take(&change.settings, &change.config);
+        config.copy_settings(&change.settings, &change.config);
         Ok(Command::UpdateTopic(UpdateTopic {
             id: topic.id,
             expected_revision: actual,
@@ -163,14 +163,17 @@ impl Broker {
             let present = topic.partitions.len();
             let added = (count as usize).saturating_sub(present);
             if added == 0 {
-                let message = format!("the topic already has {present} partitions; the new count must be higher");
+                let message = format!(
+                    "the topic already has {present} partitions; the new count must be higher"
+                );
                 return Err(BrokerError::invalid("count", message));
             }
             if assignments
                 .as_ref()
                 .is_some_and(|lists| lists.len() != added)
             {
-                let message = format!("specify one assignment for each of the {added} new partitions");
+                let message =
+                    format!("specify one assignment for each of the {added} new partitions");
                 return Err(BrokerError::invalid("assignments", message));
             }
             self.check_partition_limit(added)?;

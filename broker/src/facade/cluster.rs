@@ -5,7 +5,7 @@ use headwater_core::quorum::Status;
 use tokio::sync::watch;
 
 use super::Broker;
-use crate::contact::{self, Contact};
+use crate::peer::contact::{self, Contact};
 
 impl Broker {
     /// Stable across restarts.

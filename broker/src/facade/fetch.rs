@@ -20,13 +20,13 @@ use tokio::time::{Instant, timeout_at};
 
 use self::progress::FetchProgress;
 use super::{Broker, Route, blocking};
-use crate::error::BrokerError;
-use crate::findings::Finding;
-use crate::memory::ResponseMemory;
-use crate::net::CloseHandle;
-use crate::partition::fetch::{FetchEntry, FetchedPartition, Payload};
-use crate::partition::read::{PartitionRef, ResolvedPosition};
-use crate::partition::wait::Waiter;
+use crate::runtime::error::BrokerError;
+use crate::runtime::findings::Finding;
+use crate::runtime::memory::ResponseMemory;
+use crate::runtime::net::CloseHandle;
+use crate::storage::partition::fetch::{FetchEntry, FetchedPartition, Payload};
+use crate::storage::partition::read::{PartitionRef, ResolvedPosition};
+use crate::storage::partition::wait::Waiter;
 
 /// A fetch of several partitions.
 pub struct FetchRequest<P = Route> {

@@ -10,9 +10,9 @@ use headwater_record::Batch;
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::{Broker, ProduceRequest, Route};
-use crate::partition::read::PartitionRef;
-use crate::partition::reply::ReplyRoute;
 use crate::peer::forward::{AppendOptions, CoordinatorRequest, ForwardHandler};
+use crate::storage::partition::read::PartitionRef;
+use crate::storage::partition::reply::ReplyRoute;
 
 #[tonic::async_trait]
 impl ForwardHandler for Broker {

@@ -1,6 +1,6 @@
 //! The remedy for a full disk, depending on the tier.
 
-use crate::findings::FindingReason;
+use crate::runtime::findings::FindingReason;
 
 /// The tier's location relative to the data directory's disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

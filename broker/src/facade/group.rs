@@ -21,10 +21,10 @@ use uuid::Uuid;
 pub use view::{GroupView, Lag, PartitionView};
 
 use super::Broker;
-use crate::auth::{Action, Principal, Resource};
-use crate::error::BrokerError;
 use crate::group::AssignmentWatch;
 use crate::peer::forward::CoordinatorRequest;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
 
 impl Broker {
     /// Parses a group name. An empty namespace selects the default one.

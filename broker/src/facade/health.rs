@@ -13,12 +13,12 @@ use headwater_tier::Damage;
 
 use super::Broker;
 use super::full_disk::{self, TierLocation};
-use crate::auth::{Action, Principal, Resource};
-use crate::clock::ClockAnomaly;
-use crate::error::BrokerError;
-use crate::findings::{Finding, FindingReason as Reason};
-use crate::limits::{COMPACT_BYTES_TOLERATED, GIB, MIB};
-use crate::restore::format_timestamp;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::clock::ClockAnomaly;
+use crate::runtime::clock::format_timestamp;
+use crate::runtime::error::BrokerError;
+use crate::runtime::findings::{Finding, FindingReason as Reason};
+use crate::runtime::limits::{COMPACT_BYTES_TOLERATED, GIB, MIB};
 use crate::tier::{BrokerTier, TierStatusSnapshot};
 
 /// Maximum number of holds that each get a finding. Further holds are only visible in the bucket.

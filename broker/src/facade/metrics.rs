@@ -1,7 +1,7 @@
 //! Updates of metrics on behalf of listeners and periodic tasks.
 
 use super::Broker;
-use crate::error::BrokerError;
+use crate::runtime::error::BrokerError;
 
 impl Broker {
     /// Counts an error that is sent to a client.

@@ -7,8 +7,8 @@ use headwater_core::metadata::Command;
 use headwater_core::placement::{Operation, Plan};
 
 use super::Broker;
-use crate::auth::{Action, Principal, Resource};
-use crate::error::BrokerError;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
 
 impl Broker {
     /// Starts an operation, which then continues in the background, and returns its plan. With

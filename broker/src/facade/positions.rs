@@ -3,8 +3,8 @@
 use futures::future::join_all;
 
 use super::{Broker, Route, blocking};
-use crate::error::BrokerError;
-use crate::partition::read::{PartitionRef, Position, ResolvedPosition};
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::{PartitionRef, Position, ResolvedPosition};
 
 impl Broker {
     /// Resolves positions without blocking the runtime's threads.

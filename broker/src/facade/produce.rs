@@ -18,11 +18,11 @@ use headwater_record::{
 use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
 use super::{Broker, Route};
-use crate::auth::{Action, Principal, Resource};
-use crate::error::BrokerError;
-use crate::limits::MESSAGE_BYTES_MAX;
-use crate::partition::message::Message;
-use crate::partition::reply::{ReplyRoute, ReplyTo};
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::MESSAGE_BYTES_MAX;
+use crate::storage::partition::message::Message;
+use crate::storage::partition::reply::{ReplyRoute, ReplyTo};
 
 /// One batch for one partition.
 pub struct ProduceRequest {

@@ -10,8 +10,8 @@ use headwater_core::metadata::{
 use headwater_log::PartitionKey;
 
 use super::Broker;
-use crate::auth::{Action, Principal, Resource};
-use crate::error::BrokerError;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
 
 /// Maximum attempts to propose a batch. The whole batch fails if one of its topics is deleted or
 /// changed concurrently.

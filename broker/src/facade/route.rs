@@ -5,10 +5,10 @@ use headwater_core::metadata::Topic;
 use headwater_log::PartitionKey;
 
 use super::{Broker, CLIENT_LISTENER};
-use crate::auth::{Action, Principal};
-use crate::error::BrokerError;
-use crate::partition::read::PartitionRef;
-use crate::partition::route::{RemotePartition, Route};
+use crate::runtime::auth::{Action, Principal};
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::PartitionRef;
+use crate::storage::partition::route::{RemotePartition, Route};
 
 impl Broker {
     /// Returns the route to a partition. A partition without a leader is offline.

@@ -11,9 +11,9 @@ use headwater_tier::Head;
 use tokio::time::{Instant, timeout_at};
 
 use super::Broker;
-use crate::auth::{Action, Principal, Resource};
-use crate::error::BrokerError;
-use crate::partition::read::PartitionRef;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::PartitionRef;
 use crate::tier::{BrokerTier, TierStatusSnapshot, head};
 
 /// The tier status of one partition.

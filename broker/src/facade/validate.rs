@@ -7,8 +7,8 @@ use tokio::sync::Semaphore;
 use tokio::task::coop::consume_budget;
 
 use super::{Broker, blocking};
-use crate::error::BrokerError;
-use crate::limits::{
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{
     VALIDATE_BUDGET_BYTES, VALIDATE_BUFFERED_BYTES_MAX, VALIDATE_INLINE_BYTES_MAX,
     VALIDATE_INLINE_RATIO, VALIDATE_WINDOW_DIVISOR, VALIDATIONS_MAX,
 };

@@ -10,9 +10,9 @@ use headwater_tier::{Depth, Head, Problem, ProblemKind};
 use tokio::sync::mpsc;
 
 use super::Broker;
-use crate::auth::Principal;
-use crate::error::BrokerError;
-use crate::findings::Finding;
+use crate::runtime::auth::Principal;
+use crate::runtime::error::BrokerError;
+use crate::runtime::findings::Finding;
 use crate::tier::{BrokerTier, head};
 
 /// An event emitted during a verification.

@@ -10,7 +10,7 @@ use headwater_tier::bucket::Snapshot;
 use tokio::time::{Instant, timeout};
 
 use super::parts::MonitorParts;
-use crate::limits::GROUP_BACKUP_TIMEOUT;
+use crate::runtime::limits::GROUP_BACKUP_TIMEOUT;
 
 /// The file in which a restore leaves the offsets for the first start.
 pub(crate) const RESTORED_OFFSETS_FILE: &str = "restored-groups";

@@ -18,9 +18,9 @@ use super::parts::CoordinatorParts;
 use super::query::Query;
 use super::topics::TopologyCache;
 use super::watchers::{AssignmentWatch, MemberWatchers};
-use crate::findings::Finding;
-use crate::limits::{COORDINATOR_QUERIES_MAX, COORDINATOR_WAIT};
 use crate::metadata::MetadataHandle;
+use crate::runtime::findings::Finding;
+use crate::runtime::limits::{COORDINATOR_QUERIES_MAX, COORDINATOR_WAIT};
 
 /// Handle to this broker's coordinators.
 #[derive(Default)]

@@ -21,13 +21,13 @@ use tokio::time::{Instant, interval, sleep};
 use super::coordinators::Groups;
 use super::parts::CoordinatorParts;
 use super::query::Query;
-use crate::limits::{
+use crate::runtime::limits::{
     COORDINATOR_BACKOFF, COORDINATOR_QUERIES_MAX, COORDINATOR_READ_BYTES, COORDINATOR_TICK,
     GROUP_MEMORY_WARNING_INTERVAL,
 };
-use crate::memory::GroupAccount;
-use crate::partition::handle::PartitionHandle;
-use crate::partition::reply::{ReplyRoute, ReplyTo, StreamReply, StreamSlot};
+use crate::runtime::memory::GroupAccount;
+use crate::storage::partition::handle::PartitionHandle;
+use crate::storage::partition::reply::{ReplyRoute, ReplyTo, StreamReply, StreamSlot};
 
 /// An error that prevents a coordinator from loading its groups.
 #[derive(Debug, thiserror::Error)]

@@ -14,8 +14,8 @@ use super::backup::Backup;
 use super::coordinators::Groups;
 use super::parts::MonitorParts;
 use super::windows::{GroupSample, PartitionSample, Windows};
-use crate::limits::{GROUP_SAMPLE_INTERVAL, GROUP_SAMPLE_PAGE_SIZE, GROUP_SERIES_MAX};
-use crate::metrics::{GroupLag, GroupTopic};
+use crate::runtime::limits::{GROUP_SAMPLE_INTERVAL, GROUP_SAMPLE_PAGE_SIZE, GROUP_SERIES_MAX};
+use crate::runtime::metrics::{GroupLag, GroupTopic};
 
 /// Samples the groups until `stopped` completes.
 pub(crate) async fn watch(

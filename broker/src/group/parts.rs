@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use headwater_core::group::GroupConfig;
 
-use crate::clock::Clock;
-use crate::memory::{GroupMemory, PeerBudget};
 use crate::metadata::MetadataHandle;
-use crate::metrics::GroupMetrics;
-use crate::partition::registry::Registry;
 use crate::peer::forward::Forwarding;
-use crate::session::Session;
-use crate::storage::Storage;
+use crate::runtime::clock::Clock;
+use crate::runtime::memory::{GroupMemory, PeerBudget};
+use crate::runtime::metrics::GroupMetrics;
+use crate::storage::data_dir::Storage;
+use crate::storage::partition::registry::Registry;
+use crate::storage::session::Session;
 use crate::tier::BrokerTier;
 
 /// Shared by all coordinators of a broker.

@@ -6,8 +6,8 @@ use headwater_core::group::{GroupEpoch, GroupKey};
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-use crate::findings::{Finding, FindingReason};
-use crate::limits::{GROUP_FINDINGS_MAX, GROUP_REBALANCES_PER_WINDOW_MAX, GROUP_WINDOW};
+use crate::runtime::findings::{Finding, FindingReason};
+use crate::runtime::limits::{GROUP_FINDINGS_MAX, GROUP_REBALANCES_PER_WINDOW_MAX, GROUP_WINDOW};
 
 /// A sample of a group's progress in one partition.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -17,9 +17,9 @@ use tokio::time::timeout;
 use super::failure::{Failure, PanicGuard};
 use super::member::{Member, MemberEvent, MemberParts};
 use super::{Proposal, Reply};
-use crate::error::BrokerError;
-use crate::limits::{METADATA_COMMANDS_PER_GROUP_MAX, QUORUM_TICK};
-use crate::storage::Storage;
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{METADATA_COMMANDS_PER_GROUP_MAX, QUORUM_TICK};
+use crate::storage::data_dir::Storage;
 
 /// The backend that orders commands.
 pub(super) enum Backend {

@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 
-use crate::storage::Storage;
+use crate::storage::data_dir::Storage;
 
 /// The first fatal error. It is stored here because the metadata thread starts before the storage,
 /// which stops the broker, is open.

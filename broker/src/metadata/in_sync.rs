@@ -1,7 +1,7 @@
 //! Proposes the in-sync sets that this broker's leaders request.
 
 use super::MetadataHandle;
-use crate::replication::InSyncProposals;
+use crate::storage::replication::InSyncProposals;
 
 /// Proposes queued changes for as long as it is polled. Leaders repeat those that were not decided.
 pub async fn run(proposals: &InSyncProposals, metadata: &MetadataHandle) {

@@ -10,9 +10,9 @@ use headwater_log::PartitionKey;
 use tokio::time::timeout;
 
 use super::MetadataHandle;
-use crate::findings::{Finding, FindingReason, Findings};
-use crate::limits::LOG_ENDS_RETRY;
-use crate::partition::registry::Registry;
+use crate::runtime::findings::{Finding, FindingReason, Findings};
+use crate::runtime::limits::LOG_ENDS_RETRY;
+use crate::storage::partition::registry::Registry;
 
 /// Runs for as long as it is polled.
 pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Findings) {

@@ -13,8 +13,8 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use super::Reply;
 use super::pending::{ForwardOutcome, PendingCommands};
-use crate::clock::Clock;
-use crate::session::Session;
+use crate::runtime::clock::Clock;
+use crate::storage::session::Session;
 
 /// The channels and clock of a quorum member.
 #[derive(Clone)]

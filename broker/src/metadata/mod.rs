@@ -38,12 +38,12 @@ pub(crate) use self::link::{QuorumLink, StartTransport};
 pub(crate) use self::member::Outgoing;
 use self::member::{Member, MemberEvent, MemberParts};
 pub(crate) use self::pending::ForwardOutcome;
-use crate::clock::{Clock, wall_ms};
-use crate::error::BrokerError;
-use crate::limits::CATCH_UP_TIMEOUT;
-use crate::net::INTERNAL_LISTENER;
-use crate::session::Session;
-use crate::storage::Storage;
+use crate::runtime::clock::{Clock, wall_ms};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::CATCH_UP_TIMEOUT;
+use crate::runtime::net::INTERNAL_LISTENER;
+use crate::storage::data_dir::Storage;
+use crate::storage::session::Session;
 
 /// Reads and changes the metadata. Cheap to clone.
 #[derive(Clone)]

@@ -8,8 +8,8 @@ use headwater_core::quorum::{Input, Position};
 use headwater_core::replica::Ticket;
 
 use super::{Decision, Reply};
-use crate::error::BrokerError;
-use crate::limits::{QUORUM_DECISIONS_KEPT, QUORUM_WAIT};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{QUORUM_DECISIONS_KEPT, QUORUM_WAIT};
 
 /// The outcome of forwarding a command to the quorum's leader.
 #[derive(Debug)]

@@ -22,11 +22,11 @@ use tokio::sync::{oneshot, watch};
 
 use super::changes::Changes;
 use super::{Proposal, send};
-use crate::findings::{Finding, FindingReason, Findings, Severity};
-use crate::limits::{INDEX_INTERVAL_BYTES, REPAIR_INTERVAL, TRASH_FILES_PER_STEP};
-use crate::metrics::Metrics;
-use crate::partition::message::{Message, OpenRequest, TieredRange};
-use crate::partition::registry::Registry;
+use crate::runtime::findings::{Finding, FindingReason, Findings, Severity};
+use crate::runtime::limits::{INDEX_INTERVAL_BYTES, REPAIR_INTERVAL, TRASH_FILES_PER_STEP};
+use crate::runtime::metrics::Metrics;
+use crate::storage::partition::message::{Message, OpenRequest, TieredRange};
+use crate::storage::partition::registry::Registry;
 
 /// Reconciles the local partitions with the metadata.
 pub struct Reconciler {

@@ -15,13 +15,13 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
 
-use crate::limits::{
+use crate::runtime::limits::{
     HTTP2_CONNECTION_WINDOW_BYTES, HTTP2_STREAM_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX,
     PEER_CONNECT_TIMEOUT, PEER_IDENTIFY_TIMEOUT, PEER_KEEPALIVE_INTERVAL, PEER_KEEPALIVE_TIMEOUT,
     REPLICATION_WINDOW_BYTES_MIN,
 };
-use crate::net::INTERNAL_LISTENER;
-use crate::secret::Secret;
+use crate::runtime::net::INTERNAL_LISTENER;
+use crate::runtime::secret::Secret;
 
 /// Returns the newest metadata image.
 pub type ImageSource = Arc<dyn Fn() -> Arc<Image> + Send + Sync>;

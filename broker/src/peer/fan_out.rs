@@ -11,9 +11,9 @@ use headwater_proto::v1;
 use tonic::{Code, Request, Response, Status};
 
 use super::forward::Forwarding;
-use crate::limits::{REPORT_FENCED_TIMEOUT, REPORT_TIMEOUT};
 use crate::metadata::MetadataHandle;
 use crate::peer::PeerChannel;
+use crate::runtime::limits::{REPORT_FENCED_TIMEOUT, REPORT_TIMEOUT};
 
 /// The outcome of a fan-out, in the order in which the brokers were given.
 pub(crate) struct Responses<T> {

@@ -9,8 +9,8 @@ use headwater_proto::internal::v1::finding_service_server::FindingService;
 use tonic::{Request, Response, Status};
 
 use super::fan_out::RemoteBrokers;
-use crate::findings::{FindingReason, Findings};
-use crate::limits::REPORT_TIMEOUT;
+use crate::runtime::findings::{FindingReason, Findings};
+use crate::runtime::limits::REPORT_TIMEOUT;
 
 pub(crate) struct FindingServer(pub(crate) Findings);
 

@@ -1,9 +1,10 @@
 //! All traffic between brokers: connections, clients, services and their wire formats.
 //!
 //! This module lies below the facade, which calls its clients. Services that need the serving broker reach it through
-//! `ForwardHandler` and `LocalReplicas`. `grpc/internal.rs` mounts them on the internal listener.
+//! `ForwardHandler` and `LocalReplicas`. `protocol/grpc/internal.rs` mounts them on the internal listener.
 
 mod connections;
+pub mod contact;
 pub(crate) mod fan_out;
 pub(crate) mod finding_service;
 pub mod forward;
@@ -13,6 +14,7 @@ pub(crate) mod quorum_service;
 pub(crate) mod quorum_transport;
 pub mod replica_service;
 pub mod replication;
+pub(crate) mod rpc;
 
 pub(crate) use connections::CLUSTER_HEADER;
 pub use connections::{AuthInterceptor, ImageSource, PeerChannel, Peers, Traffic};

@@ -8,7 +8,7 @@ use tonic::{Request, Status};
 use uuid::Uuid;
 
 use crate::peer::CLUSTER_HEADER;
-use crate::rpc::status::rejected;
+use crate::peer::rpc::status::rejected;
 
 /// The sender of a request on the internal listener, according to its headers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

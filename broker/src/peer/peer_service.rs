@@ -12,7 +12,7 @@ use tonic::{Request, Response, Status};
 
 use crate::config::Settings;
 use crate::metadata::MetadataHandle;
-use crate::rpc::status::{rejected, status};
+use crate::peer::rpc::status::{rejected, status};
 
 pub(crate) struct Peer {
     pub(crate) settings: Arc<Settings>,

@@ -13,10 +13,10 @@ use tokio::sync::watch;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::origin::Origin;
-use crate::limits::FOREIGN_WARNING_INTERVAL;
 use crate::metadata::MetadataHandle;
 use crate::peer::Peers;
-use crate::rpc::status::{rejected, status};
+use crate::peer::rpc::status::{rejected, status};
+use crate::runtime::limits::FOREIGN_WARNING_INTERVAL;
 
 /// Serves other brokers as soon as this one has metadata.
 pub(crate) struct Quorum {

@@ -15,9 +15,9 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use crate::limits::{QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_REDIAL};
 use crate::metadata::{ForwardOutcome, Outgoing, QuorumLink, StartTransport};
 use crate::peer::Peers;
+use crate::runtime::limits::{QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_REDIAL};
 
 /// `address` is this broker's internal listener, as `host:port`.
 pub(crate) fn starter(peers: Arc<Peers>, address: String) -> StartTransport {

@@ -12,7 +12,7 @@ use tonic::{Request, Response, Status};
 use uuid::Uuid;
 
 use super::fan_out::RemoteBrokers;
-use crate::limits::{REPORT_BYTES_MAX, REPORT_TIMEOUT};
+use crate::runtime::limits::{REPORT_BYTES_MAX, REPORT_TIMEOUT};
 
 /// A broker's data directory.
 pub struct LogDir {

@@ -28,17 +28,17 @@ use super::deleted::TopicDeletions;
 use super::snapshots::Snapshots;
 use super::superseded::SupersededObjects;
 use super::{BrokerTier, head, members};
-use crate::clock::Clock;
-use crate::limits::{
+use crate::metadata::{MetadataHandle, QuorumLeadership};
+use crate::runtime::clock::Clock;
+use crate::runtime::limits::{
     TIER_CONCURRENT_VIEWS_MAX, TIER_PARTITIONS_PER_TICK_MAX, TIER_POLL_INTERVAL,
     TIER_PROBE_TIMEOUT, TIER_SMALL_REQUESTS_MAX, TIER_TICK_MAX, TIER_UPLOADS_WAITING_MAX,
     TIER_WAKE_DELAY,
 };
-use crate::metadata::{MetadataHandle, QuorumLeadership};
-use crate::metrics::Metrics;
-use crate::partition::handle::PartitionHandle;
-use crate::partition::registry::Registry;
-use crate::storage::Storage;
+use crate::runtime::metrics::Metrics;
+use crate::storage::data_dir::Storage;
+use crate::storage::partition::handle::PartitionHandle;
+use crate::storage::partition::registry::Registry;
 
 use self::jobs::Completion;
 use self::slot::{Slot, backlog, log_state};

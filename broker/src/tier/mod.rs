@@ -30,7 +30,7 @@ pub use read_ahead::ReadAhead;
 pub use state::{RequestKind, TierState, TierStatusSnapshot};
 
 use self::settings::Tier as Settings;
-use crate::limits::{TIER_PROBE_TIMEOUT, TIER_READS_MAX};
+use crate::runtime::limits::{TIER_PROBE_TIMEOUT, TIER_READS_MAX};
 use crate::tier::monitored::MonitoredStore;
 use crate::tier::store::{StoreMetrics, StoreOptions};
 
@@ -105,8 +105,11 @@ impl BrokerTier {
                 let detail = format!("no response within {} s", TIER_PROBE_TIMEOUT.as_secs());
                 let error =
                     StoreError::new(StoreErrorKind::Unavailable, "probe", &tier.url, detail);
-                tier.state
-                    .record_failure(RequestKind::Write, &error, crate::clock::wall_ms());
+                tier.state.record_failure(
+                    RequestKind::Write,
+                    &error,
+                    crate::runtime::clock::wall_ms(),
+                );
                 Err(error)
             });
         if let Err(error) = probed {

@@ -10,7 +10,7 @@ use headwater_tier::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, 
 
 use super::state::{RequestKind, TierState};
 use super::store::PART_BYTES;
-use crate::clock::wall_ms;
+use crate::runtime::clock::wall_ms;
 
 /// A store that reports its results to [`TierState`].
 pub(super) struct MonitoredStore {

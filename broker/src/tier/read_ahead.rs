@@ -9,7 +9,7 @@ use headwater_tier::limits::CHUNK_BYTES;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::Instant;
 
-use crate::limits::TIER_READ_AHEADS_MAX;
+use crate::runtime::limits::TIER_READ_AHEADS_MAX;
 
 /// Maximum read-ahead per partition.
 const BYTES_MAX: u64 = 4 << 20;

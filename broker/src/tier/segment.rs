@@ -8,7 +8,7 @@ use headwater_record::Offset;
 use headwater_tier::SegmentSource;
 use headwater_tier::limits::UPLOAD_PIECE_BYTES;
 
-use crate::partition::handle::PartitionHandle;
+use crate::storage::partition::handle::PartitionHandle;
 
 /// Reads a sealed segment on the blocking thread pool.
 pub(super) struct LocalSegment {

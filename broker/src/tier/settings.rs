@@ -22,9 +22,9 @@ pub struct Tier {
     /// Minimum interval between metadata snapshots.
     pub snapshot_interval: Duration,
     /// Time that sealed segments may wait for upload before a finding is raised. Always
-    /// [`crate::limits::TIER_BACKLOG_TOLERATED`], except in tests.
+    /// [`crate::runtime::limits::TIER_BACKLOG_TOLERATED`], except in tests.
     pub backlog_tolerated: Duration,
     /// Time that store requests may fail before a finding is raised. Always
-    /// [`crate::limits::TIER_FAILING_TOLERATED`], except in tests.
+    /// [`crate::runtime::limits::TIER_FAILING_TOLERATED`], except in tests.
     pub failing_tolerated: Duration,
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use headwater_broker::auth::{Action, Authorizer, Principal, Resource};
+use headwater_broker::runtime::auth::{Action, Authorizer, Principal, Resource};
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use kafka_protocol::messages as kafka;
 use parking_lot::Mutex;

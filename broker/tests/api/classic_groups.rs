@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use headwater_broker::auth::{Action, Principal};
 use headwater_broker::facade::{Broker, ClassicJoin};
+use headwater_broker::runtime::auth::{Action, Principal};
 use headwater_core::group::classic::{Caller, Join, Joined, MemberAssignment, Protocol, Sync};
 use headwater_core::group::limits::CLASSIC_ASSIGNMENTS_BYTES_MAX;
 use headwater_core::group::{

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use headwater_broker::findings::{Finding, FindingReason};
+use headwater_broker::runtime::findings::{Finding, FindingReason};
 use headwater_core::ids::{BrokerId, IncarnationId, StorageId};
 use headwater_core::metadata::{Command, Identity, Partition, SAFETY_LEVEL};
 use headwater_log::OsDisk;

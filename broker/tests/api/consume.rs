@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use headwater_broker::limits::OVERDRAFT_HOLD_MAX;
+use headwater_broker::runtime::limits::OVERDRAFT_HOLD_MAX;
 use headwater_proto::v1::position::Position;
 use headwater_proto::v1::subscribe_response::Message;
 use http::uri::PathAndQuery;

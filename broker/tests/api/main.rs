@@ -2,9 +2,11 @@
 
 /// Builds a message with the given fields and defaults for the rest.
 macro_rules! message {
-    ($name:ident { $($field:ident: $value:expr),* }) => {{
+    (@value $field:ident) => { $field };
+    (@value $field:ident $value:expr) => { $value };
+    ($name:ident { $($field:ident $(: $value:expr)?),* }) => {{
         #[allow(clippy::needless_update, reason = "some have no other fields")]
-        v1::$name { $($field: $value.into(),)* ..Default::default() }
+        v1::$name { $($field: message!(@value $field $($value)?).into(),)* ..Default::default() }
     }};
 }
 

@@ -1,6 +1,6 @@
 //! The metrics of a cluster, and the dashboard and alerts of the Helm chart that use them.
 
-use headwater_broker::metrics::{GroupLag, GroupTopic};
+use headwater_broker::runtime::metrics::{GroupLag, GroupTopic};
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_wait::Wait;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};

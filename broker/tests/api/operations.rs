@@ -1,6 +1,6 @@
 //! Admin operations on brokers, interleaved with produce traffic.
 
-use headwater_broker::findings::FindingReason;
+use headwater_broker::runtime::findings::FindingReason;
 use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{AdminState, Image, Partition};
 use headwater_wait::{Wait, observe};
@@ -127,7 +127,7 @@ async fn draining_undraining_and_decommissioning_a_broker_loses_no_record() {
         await_image(broker, |image| image.broker(last).is_none()).await;
     }
     let findings = brokers[2].broker.facade().all_findings();
-    let is_retired_finding = |finding: &headwater_broker::findings::Finding| {
+    let is_retired_finding = |finding: &headwater_broker::runtime::findings::Finding| {
         finding.reason == FindingReason::BrokerRetired
     };
     assert!(findings.iter().any(is_retired_finding), "{findings:?}");

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_broker::auth::Principal;
+use headwater_broker::runtime::auth::Principal;
 use headwater_proto::v1::group_service_client::GroupServiceClient;
 use headwater_proto::v1::subscribe_response::Message;
 use kafka_protocol::messages::describe_configs_request::DescribeConfigsResource;

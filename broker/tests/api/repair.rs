@@ -5,8 +5,8 @@ use std::os::unix::fs::FileExt as _;
 use std::path::PathBuf;
 
 use futures::future::join_all;
-use headwater_broker::auth::Principal;
-use headwater_broker::findings::FindingReason;
+use headwater_broker::runtime::auth::Principal;
+use headwater_broker::runtime::findings::FindingReason;
 use headwater_core::ids::PartitionIdx;
 use headwater_core::metadata::{Partition, REPAIR_LEVEL, Topic};
 use headwater_log::{Journal, Log, OsDisk};

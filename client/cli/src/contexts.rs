@@ -56,9 +56,8 @@ impl Contexts {
         if text.trim().is_empty() {
             return Ok(Contexts::default());
         }
-        yaml::parse(&text, |text| serde_yaml::from_str(text)).map_err(|error| {
-            file_error("parse", path, error).fix("correct the file, or remove it")
-        })
+        yaml::parse(&text, |text| serde_yaml::from_str(text))
+            .map_err(|error| file_error("parse", path, error).fix("correct the file, or remove it"))
     }
 
     /// Writes the file atomically.

@@ -13,7 +13,7 @@ fn the_documentation_lists_every_command() {
     let expected = format!(
         "{introduction}{BEGIN}{}{}<!-- end of commands -->\n",
         section(&[], &crate::args::command()),
-        section(&[], &headwater_broker::args::Args::command()),
+        section(&[], &headwater_broker::program::args::Args::command()),
     );
     if std::env::var_os("HEADWATER_BLESS").is_some() {
         return std::fs::write(PAGE, expected).unwrap();

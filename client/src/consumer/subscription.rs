@@ -217,7 +217,9 @@ impl Subscription {
                 self.open_at = Instant::now() + Duration::from_millis(delay_ms);
                 Ok(None)
             }
-            None => Err(Error::protocol("the subscription stream contains an empty message")),
+            None => Err(Error::protocol(
+                "the subscription stream contains an empty message",
+            )),
         }
     }
 

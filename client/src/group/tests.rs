@@ -133,11 +133,7 @@ fn offset(event: Option<GroupEvent>) -> u64 {
 async fn revoked_partition_is_released_after_processing_and_commit() {
     let mut member = member();
     receive(&mut member, assignment(1, &[(0, 5), (1, 0)]));
-    assert_eq!(
-        requests(&mut member),
-        ["follows 1"],
-        "nothing was revoked"
-    );
+    assert_eq!(requests(&mut member), ["follows 1"], "nothing was revoked");
     let assigned = next(&mut member);
     assert_eq!(assigned, Some(GroupEvent::Assigned(partitions(&[0, 1]))));
     receive(&mut member, data(0, 5));

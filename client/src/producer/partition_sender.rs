@@ -403,7 +403,10 @@ impl PartitionSender {
             return;
         }
         if self.repair == Repair::Renew {
-            self.fail_in_doubt("the broker has lost this producer's sequence state", resolved);
+            self.fail_in_doubt(
+                "the broker has lost this producer's sequence state",
+                resolved,
+            );
         }
         self.recover(now);
     }

@@ -77,7 +77,11 @@ async fn records_go_to_the_leaders_of_their_partitions() {
     await_stored(send(&producer, 0, 20).await).await;
     check(&brokers[0], 20);
     let state = brokers[0].state();
-    assert_eq!(state.arrivals.len(), 20 * PARTITIONS, "no batch arrived twice");
+    assert_eq!(
+        state.arrivals.len(),
+        20 * PARTITIONS,
+        "no batch arrived twice"
+    );
     assert_eq!(state.next_stream, 3, "one for each broker");
 }
 
@@ -210,7 +214,9 @@ async fn the_delivery_timeout_bounds_the_search_for_a_leader() {
     let record = ProducerRecord::new("t", "lost").partition(1);
     let delivery = producer.send(record).await.expect("it is accepted");
     let outcome = timeout(Duration::from_secs(20), delivery).await;
-    let error = outcome.expect("in time").expect_err("the partition has no leader");
+    let error = outcome
+        .expect("in time")
+        .expect_err("the partition has no leader");
     assert!(matches!(error, Error::DeliveryTimeout { .. }), "{error}");
     let record = ProducerRecord::new("t", "kept").partition(0);
     producer
@@ -291,7 +297,11 @@ async fn broker_that_accepts_but_never_responds_is_skipped() {
     let client = Client::connect(headwater_client::ClientConfig::new(endpoint))
         .await
         .expect("the second answers");
-    client.admin().metadata(&["t"]).await.expect("it returns metadata");
+    client
+        .admin()
+        .metadata(&["t"])
+        .await
+        .expect("it returns metadata");
 }
 
 /// A client whose timeouts are too long to end the wait for a frozen broker.
@@ -431,5 +441,9 @@ async fn any_configured_address_can_bootstrap() {
     first.stop().await;
     let config = headwater_client::ClientConfig::new(endpoint);
     let client = Client::connect(config).await.expect("the second answers");
-    client.admin().metadata(&["t"]).await.expect("it returns metadata");
+    client
+        .admin()
+        .metadata(&["t"])
+        .await
+        .expect("it returns metadata");
 }

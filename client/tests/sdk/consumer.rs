@@ -163,7 +163,10 @@ async fn broken_streams_neither_skip_nor_repeat() {
     for partition in 0..2 {
         assert_eq!(offsets(&records, partition), (0..60).collect::<Vec<_>>());
     }
-    assert!(fake.state().subscriptions.len() > 5, "the stream was interrupted");
+    assert!(
+        fake.state().subscriptions.len() > 5,
+        "the stream was interrupted"
+    );
 }
 
 #[tokio::test]

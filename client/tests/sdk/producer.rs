@@ -343,7 +343,9 @@ async fn always_rejected_batch_expires_as_not_stored() {
         assert!(error.to_string().contains("NOT_ENOUGH_REPLICAS"), "{error}");
     }
     fake.set_faults([]);
-    send_one(&producer, "next").await.expect("the producer continues");
+    send_one(&producer, "next")
+        .await
+        .expect("the producer continues");
     assert_eq!(fake.values(0), ["next"]);
 }
 
@@ -359,7 +361,9 @@ async fn unacknowledged_batch_expires_with_an_unknown_outcome() {
         .expect("in time")
         .expect_err("lost");
     assert!(matches!(error, Error::OutcomeUnknown { .. }), "{error:?}");
-    send_one(&producer, "next").await.expect("the producer continues");
+    send_one(&producer, "next")
+        .await
+        .expect("the producer continues");
     assert_eq!(fake.values(0), ["r0", "next"]);
 }
 
@@ -415,7 +419,10 @@ async fn flush_reports_failures_of_dropped_deliveries() {
         producer.flush().await.expect_err("one failed").reason(),
         "TIMESTAMP_AHEAD"
     );
-    producer.flush().await.expect("a failure is reported only once");
+    producer
+        .flush()
+        .await
+        .expect("a failure is reported only once");
     assert_eq!(fake.values(0), ["r1"]);
 }
 

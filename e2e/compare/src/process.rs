@@ -183,7 +183,7 @@ pub(crate) fn wait_until_serving(
 /// for it to exit.
 pub(crate) fn terminate(process: &mut Process, kill: bool) -> Result<()> {
     if kill {
-        drop(process.kill());
+        process.kill();
     } else {
         ensure!(
             process.stop(SERVER_TIMEOUT).is_some(),

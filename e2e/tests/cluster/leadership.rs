@@ -87,7 +87,10 @@ async fn a_restarted_broker_leads_its_preferred_partitions_again() {
     let mut history = History::default();
     let broker = cluster.brokers.get_mut(&3).unwrap();
     assert!(broker.stop().success());
-    wait_for_all(&client, "leadership is transferred", |it| [1, 2].contains(&it.leader)).await;
+    wait_for_all(&client, "leadership is transferred", |it| {
+        [1, 2].contains(&it.leader)
+    })
+    .await;
     append_to_each(&client, &mut history, "during").await;
 
     broker.restart();

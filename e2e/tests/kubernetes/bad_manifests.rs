@@ -303,7 +303,9 @@ async fn cluster_recovers_from_every_bad_change_when_corrected() {
         .await
         .unwrap();
     let reason = Reason::InvalidConfiguration;
-    let message = kube.not_ready::<Cluster>(NAMESPACE, "repaired", reason).await;
+    let message = kube
+        .not_ready::<Cluster>(NAMESPACE, "repaired", reason)
+        .await;
     assert!(message.contains("limits.conections_max"), "{message}");
     history.merge(produce(&client, &name, 1, 100).await);
     kube.start_cluster("repaired", good).await;
@@ -316,7 +318,9 @@ async fn cluster_recovers_from_every_bad_change_when_corrected() {
     let image = "image: {reference: \"docker.io/headwater/headwater:none\", pullPolicy: Never}";
     kube.apply(NAMESPACE, &with(image)).await.unwrap();
     let reason = Reason::ImagePullFailed;
-    let message = kube.not_ready::<Cluster>(NAMESPACE, "repaired", reason).await;
+    let message = kube
+        .not_ready::<Cluster>(NAMESPACE, "repaired", reason)
+        .await;
     assert!(
         message.contains("headwater:none") && message.contains("spec.image"),
         "{message}"

@@ -189,8 +189,13 @@ async fn larger_size_grows_the_claim_without_a_restart() {
             ready.reason == Reason::ResizingClaim.as_str() && ready.message.contains(message)
         })
     };
-    kube.await_condition(NAMESPACE, "grown", "reports that its claim is being expanded", grows)
-        .await;
+    kube.await_condition(
+        NAMESPACE,
+        "grown",
+        "reports that its claim is being expanded",
+        grows,
+    )
+    .await;
     let requests_2gi = |claim: &PersistentVolumeClaim| {
         let resources = claim.spec.as_ref().unwrap().resources.as_ref().unwrap();
         resources.requests.as_ref().unwrap()["storage"].0 == "2Gi"

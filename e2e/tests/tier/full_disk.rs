@@ -45,7 +45,10 @@ async fn disk_that_fills_during_a_store_outage_recovers_when_the_store_returns()
     let before = harness.await_uploaded("t").await.remove(0);
     let tiered_end = before.tier_end_offset;
     assert!(Some(0) < tiered_end, "{before:?}");
-    assert_eq!(before.local_start_offset, 0, "there is space for local copies");
+    assert_eq!(
+        before.local_start_offset, 0,
+        "there is space for local copies"
+    );
 
     server.kill();
     let filled = appender.fill().await;

@@ -7,6 +7,8 @@
 //! iterates over [`batches`] and reads their [records](Batch::records). Untrusted input never
 //! causes a panic, and [`limits`] bounds the memory that it can use.
 
+#![warn(missing_docs)]
+
 mod compress;
 mod decode;
 mod encode;

@@ -1,4 +1,4 @@
-//! Each broker's self-check, modelled on `broker/src/startup/monitor.rs`.
+//! Each broker's self-check, modelled on `broker/src/program/startup/monitor.rs`.
 
 use headwater_core::ids::BrokerId;
 use headwater_core::monitor::{Monitor, Observation};

@@ -1,5 +1,5 @@
 //! Sync rounds, which make writes durable outside the replicas' steps. Modelled on
-//! `broker/src/partition/syncer.rs`, on one thread.
+//! `broker/src/storage/partition/syncer.rs`, on one thread.
 
 use std::collections::BTreeSet;
 

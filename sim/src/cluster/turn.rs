@@ -1,4 +1,4 @@
-//! Steps replicas and executes their outputs, modelled on `broker/src/partition/shard.rs`, with one
+//! Steps replicas and executes their outputs, modelled on `broker/src/storage/partition/shard.rs`, with one
 //! step per input.
 
 use headwater_core::ids::BrokerId;

@@ -91,7 +91,8 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
         Ok(latency_us)
     });
     for _ in 0..batches {
-        sent.send(Instant::now()).context("the server closed the connection")?;
+        sent.send(Instant::now())
+            .context("the server closed the connection")?;
         sending.write_all(&frame)?;
     }
     drop(sent);

@@ -51,7 +51,10 @@ mod tests {
         let mut seen = vec![""];
         for (path, file) in &files {
             let directory = path.rsplit_once('/').map_or("", |(directory, _)| directory);
-            assert!(seen.contains(&directory), "{path} comes before its directory");
+            assert!(
+                seen.contains(&directory),
+                "{path} comes before its directory"
+            );
             if file.content.is_none() {
                 seen.push(path);
             }

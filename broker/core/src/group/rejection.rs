@@ -171,9 +171,7 @@ pub enum Rejection {
          groups, or another assignor"
     )]
     AssignmentsTooLarge { bytes: usize },
-    #[error(
-        "group {group:?} has reached the limit of {MEMBERS_MAX} members; use several groups"
-    )]
+    #[error("group {group:?} has reached the limit of {MEMBERS_MAX} members; use several groups")]
     TooManyMembers { group: GroupKey },
     /// The coordinator has reached its memory limit.
     #[error(

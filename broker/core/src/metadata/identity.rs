@@ -152,10 +152,7 @@ impl Identity {
         for dir in DATA_DIRS {
             let path = Path::new(dir);
             if disk.exists(path).map_err(MetadataError::io("stat", path))? {
-                return Err(damaged(
-                    0,
-                    format!("the file is missing, but {dir} exists"),
-                ));
+                return Err(damaged(0, format!("the file is missing, but {dir} exists")));
             }
         }
         let state = State {

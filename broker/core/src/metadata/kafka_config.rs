@@ -63,7 +63,7 @@ impl KafkaConfigError {
 pub struct KafkaValues(BTreeMap<&'static str, Arc<str>>);
 
 impl KafkaValues {
-    /// The name that selects these values in [`TopicConfig::take`].
+    /// The name that selects these values in [`TopicConfig::copy_settings`].
     pub const NAME: &str = "kafka";
 
     /// Validates persisted values. Returns the first invalid key.
@@ -197,7 +197,7 @@ impl TopicConfig {
     pub fn delete_kafka(&mut self, name: &str) {
         self.kafka.0.remove(name);
         if let Some(setting) = KafkaKey::find(name).and_then(KafkaKey::setting) {
-            self.take(&[setting.name], &TopicConfig::default());
+            self.copy_settings(&[setting.name], &TopicConfig::default());
         }
     }
 

@@ -89,13 +89,14 @@ macro_rules! configs {
 
             /// Copies the named settings from `from`; those absent there return to their defaults.
             /// A named setting loses its Kafka value, unless [`KafkaValues::NAME`] is named too.
-            pub fn take(&mut self, names: &[&str], from: &TopicConfig) {
+            pub fn copy_settings(&mut self, names: &[&str], from: &TopicConfig) {
                 $(if names.contains(&stringify!($name)) {
                     self.$name = from.$name;
                 })*
-                match names.contains(&KafkaValues::NAME) {
-                    true => self.kafka = from.kafka.clone(),
-                    false => self.kafka.forget(names),
+                if names.contains(&KafkaValues::NAME) {
+                    self.kafka = from.kafka.clone();
+                } else {
+                    self.kafka.remove_for_settings(names);
                 }
             }
 
@@ -406,7 +407,7 @@ mod tests {
             tiering: Some(false),
             ..TopicConfig::default()
         };
-        config.take(&["segment_bytes", "segment_ms"], &change);
+        config.copy_settings(&["segment_bytes", "segment_ms"], &change);
         let expected = TopicConfig {
             retention_ms: Some(Retention::Unbounded),
             segment_ms: Some(60_000),

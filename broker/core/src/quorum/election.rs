@@ -99,7 +99,7 @@ impl Quorum {
             .voters()
             .has_majority(|broker| votes.contains(&broker))
         {
-            if is_pre_vote {
+            if *is_pre_vote {
                 self.campaign(context, Campaign::Election)
             } else {
                 self.become_leader(context)

@@ -7,9 +7,9 @@ use headwater_log::LogError;
 
 use super::super::Broker;
 use super::{FetchedPartition, PartitionRead, Traffic};
-use crate::error::BrokerError;
-use crate::limits::{FETCH_STARVED_BYTES, TIER_READS_MAX};
-use crate::memory::ResponseMemory;
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{FETCH_STARVED_BYTES, TIER_READS_MAX};
+use crate::runtime::memory::ResponseMemory;
 
 /// The remaining capacity of a response. One batch always fits.
 struct RemainingCapacity {

@@ -16,12 +16,12 @@ use tokio::time::timeout;
 
 use super::super::{Broker, blocking};
 use super::{PartitionRead, Payload};
-use crate::error::BrokerError;
-use crate::limits::{
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{
     CONCURRENT_DECODES_MAX, DECODED_BYTES_MAX, FETCH_STARVED_BYTES, PLAIN_RECORDS_MAX,
 };
-use crate::memory::ResponseMemory;
-use crate::net::CloseHandle;
+use crate::runtime::memory::ResponseMemory;
+use crate::runtime::net::CloseHandle;
 
 /// Limits the number of responses that are decoded concurrently.
 pub(in crate::facade) struct DecodePermits(Arc<Semaphore>);

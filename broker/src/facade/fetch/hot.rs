@@ -1,9 +1,9 @@
 //! Reads from the local disk.
 
 use super::{FetchedPartition, PartitionRead, Traffic};
-use crate::error::BrokerError;
-use crate::limits::READ_NOW_PARTITIONS_MAX;
-use crate::partition::tail::TailCache;
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::READ_NOW_PARTITIONS_MAX;
+use crate::storage::partition::tail::TailCache;
 
 /// Reads each partition once, within `bytes_max` in total. The response holds at least one batch if
 /// any is available.

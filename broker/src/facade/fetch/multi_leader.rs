@@ -11,10 +11,10 @@ use tokio::time::Instant;
 use super::super::{Broker, Route};
 use super::progress::FetchProgress;
 use super::{FetchEntry, FetchRequest, FetchedPartition, Payload};
-use crate::memory::ResponseMemory;
-use crate::net::CloseHandle;
-use crate::partition::fetch::FetchParams;
-use crate::partition::read::{PartitionRef, Position};
+use crate::runtime::memory::ResponseMemory;
+use crate::runtime::net::CloseHandle;
+use crate::storage::partition::fetch::FetchParams;
+use crate::storage::partition::read::{PartitionRef, Position};
 
 /// The entries of one leader, with their indexes in the response.
 type LeaderEntries = Vec<(usize, FetchEntry)>;

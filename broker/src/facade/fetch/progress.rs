@@ -1,7 +1,7 @@
 //! Decides whether a fetch has enough data to return.
 
 use super::FetchedPartition;
-use crate::partition::read::Bounds;
+use crate::storage::partition::read::Bounds;
 
 /// Sums the bytes of a fetch's partitions. As in Kafka, a partition with more data than fits in the
 /// response counts as its limit.

@@ -6,10 +6,10 @@ use headwater_tier::{Head, StoreError, StoreErrorKind, TierError};
 use tokio::time::{Instant, timeout};
 
 use super::super::Broker;
-use crate::error::BrokerError;
-use crate::findings::Finding;
-use crate::limits::{DECODED_BYTES_MAX, TIER_READ_TIMEOUT};
-use crate::partition::read::PartitionRef;
+use crate::runtime::error::BrokerError;
+use crate::runtime::findings::Finding;
+use crate::runtime::limits::{DECODED_BYTES_MAX, TIER_READ_TIMEOUT};
+use crate::storage::partition::read::PartitionRef;
 use crate::tier::head;
 
 impl Broker {

@@ -13,9 +13,9 @@ use headwater_core::group::{CommittedOffset, GroupKey, MemberId, Rejection, Requ
 use headwater_log::PartitionKey;
 use uuid::Uuid;
 
-use crate::auth::Principal;
-use crate::error::BrokerError;
 use crate::facade::Broker;
+use crate::runtime::auth::Principal;
+use crate::runtime::error::BrokerError;
 
 /// The outcome of a join.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -6,9 +6,9 @@ use headwater_core::group::{
 use headwater_core::ids::TopicId;
 use headwater_log::PartitionKey;
 
-use crate::auth::{Principal, Resource};
-use crate::error::BrokerError;
 use crate::facade::Broker;
+use crate::runtime::auth::{Principal, Resource};
+use crate::runtime::error::BrokerError;
 
 impl Broker {
     /// Whether the partition's topic is hidden from the principal.

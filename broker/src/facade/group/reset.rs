@@ -6,10 +6,10 @@ use headwater_core::reason::Reason;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-use crate::auth::{Action, Principal, Resource};
-use crate::error::BrokerError;
 use crate::facade::{Broker, Route};
-use crate::partition::read::Position;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::Position;
 
 /// The target of an offset reset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,10 +6,10 @@ use headwater_core::reason::Reason;
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
 
-use crate::auth::{Action, Principal};
-use crate::error::BrokerError;
 use crate::facade::{Broker, Route};
-use crate::partition::read::{Position, ResolvedPosition};
+use crate::runtime::auth::{Action, Principal};
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::{Position, ResolvedPosition};
 
 /// The start positions of a member's newly assigned partitions.
 #[derive(Default)]

@@ -8,10 +8,10 @@ use headwater_core::names::TopicName;
 use headwater_log::PartitionKey;
 
 use super::super::blocking;
-use crate::auth::Principal;
-use crate::error::BrokerError;
 use crate::facade::{Broker, Route};
-use crate::partition::read::{Bounds, Position};
+use crate::runtime::auth::Principal;
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::{Bounds, Position};
 
 /// A group, with each partition that it reads or has an offset in.
 pub struct GroupView {

@@ -6,7 +6,7 @@ use headwater_core::ids::BrokerId;
 use headwater_core::metadata::{AdminState, Broker as BrokerRecord, Image, Partition, Topic};
 
 use super::Broker;
-use crate::findings::{Finding, FindingReason as Reason};
+use crate::runtime::findings::{Finding, FindingReason as Reason};
 
 /// Maximum number of topics that a finding names. The message gives the total.
 const TOPICS_NAMED_MAX: usize = 8;

@@ -4,7 +4,7 @@ use headwater_core::metadata::Image;
 use headwater_core::names::TopicName;
 
 use super::Broker;
-use crate::findings::{Finding, FindingReason as Reason, Severity};
+use crate::runtime::findings::{Finding, FindingReason as Reason, Severity};
 
 impl Broker {
     /// Resolves `TIER_OBJECT_LOST` on all brokers for partitions that a verification found intact.

@@ -6,7 +6,7 @@ use headwater_core::replica::{Disposal, LogMatch};
 use headwater_log::{Log, LogError, PartitionKey};
 
 use super::Reconciler;
-use crate::findings::{Finding, FindingReason};
+use crate::runtime::findings::{Finding, FindingReason};
 
 impl Reconciler {
     /// Opens the logs on this disk whose partitions moved away while the broker was down.

@@ -7,8 +7,8 @@ use headwater_log::PartitionKey;
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use super::{Link, Reconciler};
-use crate::findings::{Finding, FindingReason};
 use crate::metadata::{Decision, send};
+use crate::runtime::findings::{Finding, FindingReason};
 
 /// The pending result of a replica report.
 type PendingReport = oneshot::Receiver<Decision>;

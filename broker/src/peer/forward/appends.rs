@@ -15,9 +15,9 @@ use tonic::Status;
 
 use super::Forwarding;
 use super::wire::{self, APPEND, AppendOptions, Encoding};
-use crate::limits::FORWARD_RESPONSE_BYTES_MAX;
-use crate::partition::reply::ReplyTo;
 use crate::peer::Traffic;
+use crate::runtime::limits::FORWARD_RESPONSE_BYTES_MAX;
+use crate::storage::partition::reply::ReplyTo;
 
 /// What is handed on to one broker. Bounded by the memory that the batches hold.
 pub(super) enum Outbound {

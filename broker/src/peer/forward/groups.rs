@@ -11,7 +11,7 @@ use tonic::Code;
 
 use super::Forwarding;
 use super::wire;
-use crate::limits::FORWARD_RESPONSE_BYTES_MAX;
+use crate::runtime::limits::FORWARD_RESPONSE_BYTES_MAX;
 
 /// What can be asked of a coordinator.
 #[derive(Clone, Debug)]

@@ -11,12 +11,12 @@ use headwater_record::{LeaderEpoch, Offset};
 use tonic::{Request, Status};
 
 use super::Forwarding;
-use crate::error::BrokerError;
-use crate::limits::FORWARD_TIMEOUT;
-use crate::partition::fetch::{FetchEntry, FetchParams, FetchedPartition, Payload};
-use crate::partition::read::{Bounds, Position, ResolvedPosition};
-use crate::partition::route::RemotePartition;
-use crate::rpc::convert;
+use crate::peer::rpc::convert;
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::FORWARD_TIMEOUT;
+use crate::storage::partition::fetch::{FetchEntry, FetchParams, FetchedPartition, Payload};
+use crate::storage::partition::read::{Bounds, Position, ResolvedPosition};
+use crate::storage::partition::route::RemotePartition;
 
 impl Forwarding {
     /// Fetches partitions from their leader.

@@ -20,13 +20,13 @@ use uuid::Uuid;
 
 use super::CoordinatorRequest;
 use super::wire::{self, APPEND, AppendOptions, Encoding};
-use crate::limits::{
+use crate::peer::rpc::{RawService, into_http_response, rejected};
+use crate::runtime::limits::{
     FORWARD_GROUP_REQUEST_BYTES_MAX, MESSAGE_BYTES_MAX, REQUEST_BYTES_MAX,
     STREAM_ACKS_PER_MESSAGE_MAX,
 };
-use crate::partition::read::PartitionRef;
-use crate::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
-use crate::rpc::{RawService, into_http_response, rejected};
+use crate::storage::partition::read::PartitionRef;
+use crate::storage::partition::reply::{ReplyRoute, StreamReply, StreamSlot};
 
 const ASK_COORDINATOR: &str = "/headwater.internal.v1.ForwardService/AskCoordinator";
 

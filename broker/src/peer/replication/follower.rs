@@ -16,15 +16,15 @@ use tonic::Status;
 
 use super::service::REPLICATE;
 use super::wire::{self, WireError};
-use crate::limits::{
+use crate::peer::{ImageSource, PeerChannel};
+use crate::runtime::limits::{
     REPLICATION_BACKOFF_MAX, REPLICATION_BACKOFF_MIN, REPLICATION_FETCHES_PER_MESSAGE,
     REPLICATION_REFETCH_DELAY, REPLICATION_RESPONSE_BYTES_MAX, REPLICATION_RESPONSES_IN_FLIGHT,
 };
-use crate::memory::FollowerMemory;
-use crate::partition::message::Message;
-use crate::partition::registry::Registry;
-use crate::peer::{ImageSource, PeerChannel};
-use crate::replication::fetches::{FetchQueue, Fetches};
+use crate::runtime::memory::FollowerMemory;
+use crate::storage::partition::message::Message;
+use crate::storage::partition::registry::Registry;
+use crate::storage::replication::fetches::{FetchQueue, Fetches};
 
 /// Returns a connection to another broker's internal listener, or `None` if the image has no
 /// address for it.

@@ -6,10 +6,10 @@ use headwater_core::ids::ClusterId;
 use tokio::sync::watch;
 
 use super::throttle::MoveThrottle;
-use crate::clock::Clock;
-use crate::memory::PeerBudget;
-use crate::partition::registry::Registry;
 use crate::peer::ImageSource;
+use crate::runtime::clock::Clock;
+use crate::runtime::memory::PeerBudget;
+use crate::storage::partition::registry::Registry;
 
 /// The leader side of replication.
 pub struct Leaders {

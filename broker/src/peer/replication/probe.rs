@@ -6,8 +6,8 @@ use headwater_proto::internal::v1;
 use tokio::time::timeout;
 
 use super::service::REPLICATE;
-use crate::limits::{PROBE_BYTES, PROBE_TIMEOUT, REPLICATION_RESPONSE_BYTES_MAX};
 use crate::peer::PeerChannel;
+use crate::runtime::limits::{PROBE_BYTES, PROBE_TIMEOUT, REPLICATION_RESPONSE_BYTES_MAX};
 
 /// Opens a replication stream without partitions. The other broker responds once it has read the padded first message.
 pub async fn send(channel: Option<PeerChannel>, cluster: ClusterId, own_peer: Peer) -> bool {

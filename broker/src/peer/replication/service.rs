@@ -16,10 +16,10 @@ use tonic::{Response, Status};
 use super::leaders::Leaders;
 use super::session::Session;
 use super::wire;
-use crate::limits::{REPLICATION_REQUEST_BYTES_MAX, REPLICATION_REQUESTS_WAITING_MAX};
-use crate::partition::message::Message;
-use crate::replication::fetches::FetchUpdate;
-use crate::rpc::{RawService, into_http_response, rejected};
+use crate::peer::rpc::{RawService, into_http_response, rejected};
+use crate::runtime::limits::{REPLICATION_REQUEST_BYTES_MAX, REPLICATION_REQUESTS_WAITING_MAX};
+use crate::storage::partition::message::Message;
+use crate::storage::replication::fetches::FetchUpdate;
 
 /// The path of the service's only method.
 pub(super) const REPLICATE: &str = "/headwater.internal.v1.ReplicationService/Replicate";

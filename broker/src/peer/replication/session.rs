@@ -19,14 +19,14 @@ use tonic::Status;
 use super::leaders::Leaders;
 use super::throttle::MoveThrottle;
 use super::wire;
-use crate::limits::{
+use crate::runtime::limits::{
     FETCH_STARVED_BYTES, REPLICATION_BYTES, REPLICATION_HIGH_WATERMARK_DELAY,
     REPLICATION_PARTITIONS_PER_RESPONSE,
 };
-use crate::partition::handle::PartitionHandle;
-use crate::partition::published::PublishedState;
-use crate::partition::wait::Waiter;
-use crate::replication::fetches::FetchUpdate;
+use crate::storage::partition::handle::PartitionHandle;
+use crate::storage::partition::published::PublishedState;
+use crate::storage::partition::wait::Waiter;
+use crate::storage::replication::fetches::FetchUpdate;
 
 /// The response stream to one follower broker.
 pub(super) struct Session {

@@ -12,8 +12,8 @@ use headwater_record::Offset;
 use uuid::Uuid;
 
 use self::node::{Nodes, TOPIC, cluster, peer};
-use crate::limits::MESSAGE_BYTES_MAX;
-use crate::partition::published::PublishedState;
+use crate::runtime::limits::MESSAGE_BYTES_MAX;
+use crate::storage::partition::published::PublishedState;
 
 fn key(index: u32) -> PartitionKey {
     TOPIC.partition(PartitionIdx(index))

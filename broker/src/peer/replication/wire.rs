@@ -6,7 +6,7 @@ use headwater_proto::internal::v1;
 use headwater_record::{LeaderEpoch, Offset, RecordError, batches};
 use uuid::Uuid;
 
-use crate::replication::fetches::FetchUpdate;
+use crate::storage::replication::fetches::FetchUpdate;
 
 /// An invalid replication message.
 #[derive(Debug, thiserror::Error)]

@@ -12,8 +12,8 @@ use rand::Rng;
 use super::super::{BrokerTier, metadata_head};
 use super::Driver;
 use super::jobs::Completion;
-use crate::clock::Clock;
 use crate::metadata::MetadataHandle;
+use crate::runtime::clock::Clock;
 
 impl Driver {
     /// Proposes the heads of all partitions whose manifests are written, if the commit interval has

@@ -15,7 +15,7 @@ use headwater_tier::{
 use super::super::segment::LocalSegment;
 use super::super::snapshots::Update;
 use super::Driver;
-use crate::partition::handle::PartitionHandle;
+use crate::storage::partition::handle::PartitionHandle;
 
 /// The result of a background job.
 pub(super) enum Completion {

@@ -15,8 +15,8 @@ use super::super::store::probe_multipart;
 use super::super::{BrokerTier, RequestKind};
 use super::Driver;
 use super::jobs::Completion;
-use crate::clock::Clock;
-use crate::limits::{TIER_OBJECTS_PER_STEP, TIER_PROBE_INTERVAL};
+use crate::runtime::clock::Clock;
+use crate::runtime::limits::{TIER_OBJECTS_PER_STEP, TIER_PROBE_INTERVAL};
 
 impl Driver {
     pub(super) fn run_maintenance(&mut self, image: &Arc<Image>) {

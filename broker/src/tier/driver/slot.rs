@@ -6,7 +6,7 @@ use headwater_core::replica::TierView;
 use headwater_record::Offset;
 use headwater_tier::{Head, LogState, Partition};
 
-use crate::partition::published::PublishedState;
+use crate::storage::partition::published::PublishedState;
 
 pub(super) struct Slot {
     pub(super) partition: Partition,

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use headwater_broker::restore::{RestoreOptions, TestHooks, restore};
+use headwater_broker::program::restore::{RestoreOptions, TestHooks, restore};
 use headwater_log::PartitionKey;
 use headwater_proto::v1::position::Position;
 use headwater_record::{LeaderEpoch, Offset};

@@ -1,6 +1,6 @@
 //! Committed offsets are restored with the records, and never point past them.
 
-use headwater_broker::restore::{RestoreOptions, restore};
+use headwater_broker::program::restore::{RestoreOptions, restore};
 use headwater_proto::v1;
 
 use super::harness::{Bucket, TestBroker};

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use headwater_broker::Running;
 use headwater_broker::config::Settings;
-use headwater_broker::restore::TestHooks;
+use headwater_broker::program::restore::TestHooks;
 use headwater_broker::tier::store::{self, StoreMetrics, StoreOptions};
 use headwater_proto::v1;
 use headwater_proto::v1::cluster_service_client::ClusterServiceClient;

@@ -4,7 +4,9 @@
 use std::time::Duration;
 
 use headwater_broker::config::Settings;
-use headwater_broker::restore::{ReleaseOptions, RestoreOptions, RestoreReport, release, restore};
+use headwater_broker::program::restore::{
+    ReleaseOptions, RestoreOptions, RestoreReport, release, restore,
+};
 use headwater_wait::Wait;
 use tempfile::TempDir;
 use uuid::Uuid;

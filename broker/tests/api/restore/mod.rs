@@ -9,7 +9,7 @@ mod unfinished;
 
 use std::collections::BTreeMap;
 
-use headwater_broker::restore::{RestoreOptions, restore};
+use headwater_broker::program::restore::{RestoreOptions, restore};
 
 use harness::{Bucket, TestBroker, batch_values, value};
 

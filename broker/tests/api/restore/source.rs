@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use headwater_broker::restore::{RestoreOptions, RestoreReport, restore};
+use headwater_broker::program::restore::{RestoreOptions, RestoreReport, restore};
 use headwater_log::PartitionKey;
 use headwater_record::LeaderEpoch;
 use headwater_tier::{bucket, keys};
@@ -27,7 +27,7 @@ async fn dry_run(bucket: &Bucket) -> anyhow::Result<RestoreReport> {
 
 /// Returns the end offsets of all partitions, by topic.
 fn ends(report: &RestoreReport) -> Vec<(&str, Vec<u64>)> {
-    let of_topic = |topic: &headwater_broker::restore::TopicReport| {
+    let of_topic = |topic: &headwater_broker::program::restore::TopicReport| {
         topic
             .partitions
             .iter()

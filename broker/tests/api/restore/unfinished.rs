@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use headwater_broker::restore::{RestoreOptions, Step, TestHooks, restore};
+use headwater_broker::program::restore::{RestoreOptions, Step, TestHooks, restore};
 
 use super::harness::{self, Bucket, TestBroker, batch_values};
 

@@ -2,7 +2,7 @@
 //! not need the tier.
 
 use headwater_broker::config::Settings;
-use headwater_broker::limits::COLD_BUDGET_DIVISOR;
+use headwater_broker::runtime::limits::COLD_BUDGET_DIVISOR;
 
 use super::outage::assert_hot_path_works;
 use super::*;

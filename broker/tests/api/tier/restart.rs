@@ -166,8 +166,10 @@ async fn broker_without_its_tier_reports_it_and_drops_no_more_local_copies() {
     assert!(remaining() > 0);
     let mut harness = bucket.restart(harness).await;
     assert_eq!(harness.values("t", 0).await, values(0..900));
-    WAIT.until("the deleted topic's objects are removed", async || remaining() == 0)
-        .await;
+    WAIT.until("the deleted topic's objects are removed", async || {
+        remaining() == 0
+    })
+    .await;
     assert_eq!(harness.finding("TIER_NOT_CONFIGURED").await, None);
     harness.broker.stop().await.unwrap();
 }

@@ -41,8 +41,10 @@ async fn retention_counts_disk_and_tier_and_objects_are_deleted_after_the_grace(
     let kept = part.tiered_bytes + part.local_bytes;
     assert!(kept >= 6 * SEGMENT_BYTES, "{part:?}");
     assert_eq!(harness.values("t", 0).await, values(start as usize..900));
-    WAIT.until("the objects are deleted", async || bucket.segments().len() <= 7)
-        .await;
+    WAIT.until("the objects are deleted", async || {
+        bucket.segments().len() <= 7
+    })
+    .await;
     assert!(before > 10);
     let deleted = before - bucket.segments().len();
     WAIT.until("they are counted", async || {

@@ -46,7 +46,7 @@ fn copy_all(from: &Path, to: &Path) {
             std::fs::create_dir(&to).unwrap();
             copy_all(&entry.path(), &to);
         } else {
-            drop(std::fs::copy(entry.path(), to).unwrap())
+            std::fs::copy(entry.path(), to).unwrap();
         }
     }
 }

@@ -179,7 +179,10 @@ async fn exactly_one_concurrent_put_wins(store: &dyn Store) {
     let mut winner = None;
     for (result, bytes) in results.into_iter().zip(bytes) {
         match result {
-            Ok(()) => assert!(winner.replace(bytes).is_none(), "two puts took the same key"),
+            Ok(()) => assert!(
+                winner.replace(bytes).is_none(),
+                "two puts took the same key"
+            ),
             // The store may also ask the losers to retry.
             Err(error) => assert!(error.kind == StoreErrorKind::Exists || error.is_transient()),
         }

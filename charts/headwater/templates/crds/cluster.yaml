@@ -64,14 +64,14 @@ spec:
         description: 'A Headwater cluster: brokers that serve topics on the Service of the same name, by gRPC on port 7650 and to Kafka clients on port 9092. Deleting the resource stops the brokers and keeps their volumes unless spec.deletionPolicy is Delete.'
         properties:
           spec:
-            description: What a cluster shall be.
+            description: The desired state of a cluster.
             properties:
               config:
                 additionalProperties:
                   x-kubernetes-int-or-string: true
                 description: |-
-                  The rest of the broker's configuration: a key such as `limits.connections_max` and its
-                  value, as in the reference of the broker's configuration. Changing it restarts the brokers.
+                  Additional broker settings as keys and values, such as `limits.connections_max`. See the
+                  broker configuration reference. Changing them restarts the brokers.
                 maxProperties: 64
                 type: object
                 x-kubernetes-validations:
@@ -79,28 +79,28 @@ spec:
                   rule: '!self.exists(k, k in [''data_dir'', ''form'', ''node_name'', ''default_namespace'', ''shutdown_grace'', ''shutdown_delay''] || k.startsWith(''listen.'') || k.startsWith(''internal.''))'
                 - message: 'spec.config cannot set join or rack: the operator joins brokers itself, and takes the rack from the zone of the node'
                   rule: '!self.exists(k, k in [''join'', ''rack''])'
-                - message: 'spec.config cannot set tier.url or tier.credentials_dir: they are made from spec.tier'
+                - message: 'spec.config cannot set tier.url or tier.credentials_dir: they are derived from spec.tier'
                   rule: '!self.exists(k, k in [''tier.url'', ''tier.credentials_dir''])'
                 - message: 'spec.config cannot set what spec.topicDefaults has a field for: partitions, retention, durability, compression, maxMessageBytes, tiering, localRetention'
                   rule: '!self.exists(k, k in [''topics.partitions'', ''topics.retention_time'', ''topics.retention_bytes'', ''topics.durability'', ''topics.compression'', ''topics.message_bytes_max'', ''topics.tiering'', ''topics.local_retention_time'', ''topics.local_retention_bytes''])'
               deletionPolicy:
                 default: Retain
                 description: |-
-                  What becomes of the data when this resource is deleted: `Retain` keeps the volume claims and
-                  the Secret of the cluster, and applying the resource again opens the same data; `Delete`
-                  deletes them, for good. What is in the tier stays there with both.
+                  Determines whether the data is deleted with this resource. `Retain` keeps the volume claims
+                  and the cluster's Secret, so that applying the resource again reopens the same data.
+                  `Delete` deletes them permanently. Objects in the tier are kept in both cases.
                 enum:
                 - Retain
                 - Delete
                 type: string
               image:
                 description: |-
-                  Where the broker's image comes from, instead of the operator's own. Changing it restarts the
-                  broker.
+                  Overrides the broker image, which defaults to the operator's image. Changing it restarts the
+                  brokers.
                 nullable: true
                 properties:
                   pullPolicy:
-                    description: When the node pulls an image.
+                    description: Image pull policy.
                     enum:
                     - Always
                     - IfNotPresent
@@ -108,15 +108,15 @@ spec:
                     nullable: true
                     type: string
                   pullSecrets:
-                    description: Names of Secrets with logins for the registry.
+                    description: Names of Secrets that hold credentials for the image registry.
                     items:
                       type: string
                     maxItems: 16
                     type: array
                   reference:
                     description: |-
-                      The whole reference, such as `registry.example.com/headwater:0.1.0`, or with a digest.
-                      Unset: the operator's own image.
+                      Full image reference with a tag or digest, such as `registry.example.com/headwater:0.1.0`.
+                      Defaults to the operator's image.
                     maxLength: 512
                     minLength: 1
                     nullable: true
@@ -125,17 +125,17 @@ spec:
               paused:
                 default: false
                 description: |-
-                  Stops all changes, a rolling restart included. Brokers go on, and the PodDisruptionBudget
-                  still follows their health.
+                  Suspends all changes, including a rolling restart. The brokers keep running, and the
+                  PodDisruptionBudget is still updated to reflect their health.
                 type: boolean
               pod:
                 description: |-
-                  Everything else about the broker's pod. Changing it restarts the brokers, all but
-                  `serviceAccountAnnotations`.
+                  Additional settings for the broker pods. Changing any of them except
+                  `serviceAccountAnnotations` restarts the brokers.
                 nullable: true
                 properties:
                   affinity:
-                    description: Where the pod may or should run.
+                    description: Affinity rules for scheduling the pods.
                     nullable: true
                     properties:
                       nodeAffinity:
@@ -639,20 +639,20 @@ spec:
                   annotations:
                     additionalProperties:
                       type: string
-                    description: More annotations.
+                    description: Additional annotations for the pods.
                     type: object
                   labels:
                     additionalProperties:
                       type: string
-                    description: More labels.
+                    description: Additional labels for the pods.
                     type: object
                   nodeSelector:
                     additionalProperties:
                       type: string
-                    description: Labels that a node must have.
+                    description: Labels that a node must have for a broker to be scheduled on it.
                     type: object
                   priorityClassName:
-                    description: The PriorityClass.
+                    description: Name of the pods' PriorityClass.
                     maxLength: 253
                     minLength: 1
                     nullable: true
@@ -661,18 +661,18 @@ spec:
                     additionalProperties:
                       type: string
                     description: |-
-                      Annotations of the ServiceAccount, as cloud providers use them for identities. They read them
-                      when a pod is made: after a change, delete the broker's pod.
+                      Annotations for the ServiceAccount, such as those for a cloud provider's workload identity.
+                      Providers read them when a pod is created, so delete the broker pods after a change.
                     type: object
                   terminationGracePeriodSeconds:
-                    description: 'How long a broker may take to stop, in seconds. Unset: 120.'
+                    description: Seconds that a broker is given to shut down gracefully. Defaults to 120.
                     format: int64
                     maximum: 3600.0
                     minimum: 30.0
                     nullable: true
                     type: integer
                   tolerations:
-                    description: Taints that the pod tolerates.
+                    description: Tolerations of the pods.
                     items:
                       description: The pod this Toleration is attached to tolerates any taint that matches the triple <key,value,effect> using the matching operator <operator>.
                       properties:
@@ -695,7 +695,9 @@ spec:
                       type: object
                     type: array
                   topologySpreadConstraints:
-                    description: 'How brokers spread. Unset: over zones and nodes where that is possible.'
+                    description: |-
+                      Topology spread constraints of the pods. By default, brokers are spread across zones and
+                      nodes where possible.
                     items:
                       description: TopologySpreadConstraint specifies how to spread matching pods among the given topology.
                       properties:
@@ -780,9 +782,9 @@ spec:
                 type: object
               replaceAfterSeconds:
                 description: |-
-                  How long a broker waits for a volume that was bound to a deleted node, in seconds. Then its
-                  claim is deleted and a new broker takes its place, unless it has the last copy of a partition.
-                  A volume that is bound to a zone is never given up. Unset: 900.
+                  Seconds to wait for a volume that was bound to a deleted node. After that, the claim is
+                  deleted and the broker is replaced, unless it holds the last replica of a partition. A
+                  volume that is bound to a zone is never abandoned. Defaults to 900.
                 format: int64
                 minimum: 0.0
                 nullable: true
@@ -790,15 +792,15 @@ spec:
               replicas:
                 default: 1
                 description: |-
-                  How many brokers. Three or more survive the loss of one. Raising it moves partitions to the
-                  new brokers. Lowering it moves all partitions off the last pods, and then deletes these pods
-                  and their claims.
+                  Number of brokers. Three or more tolerate the loss of one. Scaling out moves partitions to
+                  the new brokers. Scaling in moves all partitions off the highest-numbered pods, then deletes
+                  those pods and their volume claims.
                 format: int32
                 maximum: 100.0
                 minimum: 1.0
                 type: integer
               resources:
-                description: CPU and memory of each broker. Changing them restarts the brokers.
+                description: Compute resources of each broker. Changing them restarts the brokers.
                 nullable: true
                 properties:
                   limits:
@@ -809,8 +811,8 @@ spec:
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(([KMGTPE]i)|[numkMGTPE])?$
                       x-kubernetes-int-or-string: true
                     description: |-
-                      What the broker may use at most. Unset memory: `512Mi`; the broker divides it among its
-                      parts and refuses to start with too little. Unset CPU: no limit.
+                      Maximum compute resources allowed. Memory defaults to `512Mi`. The broker divides it among
+                      its components and fails to start if it is too low. CPU is unlimited by default.
                     maxProperties: 16
                     type: object
                   requests:
@@ -820,23 +822,23 @@ spec:
                       - {}
                       pattern: ^([0-9]+|[0-9]+\.[0-9]+)(([KMGTPE]i)|[numkMGTPE])?$
                       x-kubernetes-int-or-string: true
-                    description: 'What the node must have. Unset memory: the limit. Unset CPU: `100m`.'
+                    description: Minimum compute resources required. Memory defaults to the memory limit, and CPU to `100m`.
                     maxProperties: 16
                     type: object
                 type: object
               service:
-                description: The Service for clients.
+                description: Settings of the Service that clients connect to.
                 nullable: true
                 properties:
                   annotations:
                     additionalProperties:
                       type: string
-                    description: Annotations, as cloud providers use them for load balancers.
+                    description: Annotations for the Service, such as those that configure a cloud load balancer.
                     type: object
                   clientsFrom:
                     description: |-
-                      Who may reach the port of clients, as in a NetworkPolicy. Unset: everybody. Holds where the
-                      network enforces NetworkPolicies.
+                      Peers that may connect to the client port, as in a NetworkPolicy. If unset, all sources are
+                      allowed. Takes effect only if the network plugin enforces NetworkPolicies.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from. Only certain combinations of fields are allowed
                       properties:
@@ -924,7 +926,7 @@ spec:
                     maxItems: 32
                     type: array
                   type:
-                    description: How a Service is reached.
+                    description: Determines how a Service is exposed.
                     enum:
                     - ClusterIP
                     - NodePort
@@ -933,10 +935,12 @@ spec:
                     type: string
                 type: object
               storage:
-                description: The disk of each broker.
+                description: Persistent storage of each broker.
                 properties:
                   className:
-                    description: 'The StorageClass. Unset: the default one. A volume stays in the class it was made in.'
+                    description: |-
+                      Name of the StorageClass. If unset, the default StorageClass is used. Existing volumes keep
+                      their class.
                     maxLength: 253
                     minLength: 1
                     nullable: true
@@ -946,8 +950,8 @@ spec:
                     - {}
                     - {}
                     description: |-
-                      How large at least, such as `10Gi`. A larger size makes the volume larger if its StorageClass
-                      allows that. A smaller size leaves the volume as it is.
+                      Minimum volume size, such as `10Gi`. Increasing it expands the volume if its StorageClass
+                      allows expansion. Decreasing it does not shrink the volume.
                     pattern: ^([0-9]+|[0-9]+\.[0-9]+)(([KMGTPE]i)|[numkMGTPE])?$
                     x-kubernetes-int-or-string: true
                 required:
@@ -958,45 +962,45 @@ spec:
                   rule: quantity(string(self.size)).compareTo(quantity('1Gi')) >= 0
               tier:
                 description: |-
-                  Where sealed segments go: a bucket of an object storage. Unset: nowhere, all stays on the
-                  brokers' disks. Can be added to a running Cluster. Once the object storage has answered a
-                  broker, it can neither be removed nor moved, see `status.tier`. Changing it restarts the
-                  broker.
+                  Object storage bucket to which sealed segments are uploaded. If unset, all data stays on the
+                  brokers' disks. Can be added to a running Cluster, but cannot be removed or relocated once a
+                  broker has reached the bucket; see `status.tier`. Changing it restarts the brokers.
                 nullable: true
                 properties:
                   account:
-                    description: 'The storage account, with `azblob` only. Unset: key `account_name` of the Secret.'
+                    description: |-
+                      Storage account name. Valid only for `azblob`. Defaults to the key `account_name` of the
+                      credentials Secret.
                     maxLength: 24
                     minLength: 3
                     nullable: true
                     pattern: ^[a-z0-9]+$
                     type: string
                   backend:
-                    description: |-
-                      Which protocol the object storage speaks: `s3` (also MinIO, Ceph, R2 and others), `gcs` or
-                      `azblob`.
+                    description: 'Object storage protocol: `s3` (including MinIO, Ceph, R2 and others), `gcs` or `azblob`.'
                     enum:
                     - s3
                     - gcs
                     - azblob
                     type: string
                   bucket:
-                    description: The bucket; with `azblob`, the container. It must exist.
+                    description: Name of the bucket, or of the container for `azblob`. It must already exist.
                     maxLength: 222
                     minLength: 3
                     pattern: ^[a-z0-9][a-z0-9._-]*[a-z0-9]$
                     type: string
                   credentialsSecret:
                     description: |-
-                      A Secret with the credentials. Unset: what the cloud gives the pod, such as the role of its
-                      ServiceAccount or its node.
+                      Secret that holds the credentials. If unset, the pod's cloud identity is used, such as the
+                      role of its ServiceAccount or node.
                     nullable: true
                     properties:
                       name:
                         description: |-
-                          Name of the Secret, in the namespace of the Cluster. Its keys, by backend: `s3` has
-                          `access_key_id`, `secret_access_key` and perhaps `session_token`; `gcs` has
-                          `credential.json`; `azblob` has `account_key`, and `account_name` unless `account` is set.
+                          Name of the Secret in the Cluster's namespace. Its keys depend on the backend:
+                          `access_key_id`, `secret_access_key` and optionally `session_token` for `s3`;
+                          `credential.json` for `gcs`; `account_key` and, unless `account` is set, `account_name` for
+                          `azblob`.
                         maxLength: 253
                         minLength: 1
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
@@ -1005,7 +1009,9 @@ spec:
                     - name
                     type: object
                   endpoint:
-                    description: 'The storage''s address, such as `https://minio.example.com:9000`. Unset: the cloud''s own.'
+                    description: |-
+                      URL of the object store, such as `https://minio.example.com:9000`. Defaults to the cloud
+                      provider's endpoint.
                     maxLength: 512
                     minLength: 8
                     nullable: true
@@ -1013,20 +1019,21 @@ spec:
                     type: string
                   prefix:
                     description: |-
-                      What all keys begin with, such as `headwater/prod`, without a slash at either end. Several
-                      clusters may share one: each has its own keys below it. Unset: none.
+                      Prefix of all object keys, such as `headwater/prod`, without a leading or trailing slash.
+                      Several clusters may share a prefix, because each uses its own keys under it. Defaults to no
+                      prefix.
                     maxLength: 200
                     minLength: 1
                     nullable: true
                     pattern: ^[A-Za-z0-9._-]+(/[A-Za-z0-9._-]+)*$
                     type: string
                     x-kubernetes-validations:
-                    - message: 'spec.tier.prefix cannot have `.` or `..` between its slashes: object storages have no folders to go up to'
+                    - message: 'spec.tier.prefix cannot have `.` or `..` between its slashes: object stores do not resolve relative paths'
                       rule: '!self.split(''/'').exists(name, name in [''.'', ''..''])'
                   region:
                     description: |-
-                      The bucket's region, such as `eu-central-1`. With `s3` only, and required there unless
-                      `endpoint` is set: other servers than Amazon's mostly take any.
+                      Region of the bucket, such as `eu-central-1`. Valid only for `s3`, where it is required
+                      unless `endpoint` is set. Most servers other than Amazon S3 accept any region.
                     maxLength: 64
                     minLength: 1
                     nullable: true
@@ -1039,18 +1046,20 @@ spec:
                 x-kubernetes-validations:
                 - message: spec.tier.region is required for backend s3 without endpoint, such as eu-central-1
                   rule: self.backend != 's3' || has(self.region) || has(self.endpoint)
-                - message: spec.tier.region is for backend s3 only; take it out
+                - message: spec.tier.region is for backend s3 only; remove it
                   rule: self.backend == 's3' || !has(self.region)
-                - message: spec.tier.account is for backend azblob only; take it out
+                - message: spec.tier.account is for backend azblob only; remove it
                   rule: self.backend == 'azblob' || !has(self.account)
-                - message: 'spec.tier.account is required for backend azblob without credentialsSecret: nothing else says whose container it is'
+                - message: 'spec.tier.account is required for backend azblob without credentialsSecret: the storage account cannot be determined otherwise'
                   rule: self.backend != 'azblob' || has(self.account) || has(self.credentialsSecret)
               topicDefaults:
-                description: What a topic has when its creator says nothing. Changing it restarts the brokers.
+                description: |-
+                  Default settings for topics that do not specify their own. Changing them restarts the
+                  brokers.
                 nullable: true
                 properties:
                   compression:
-                    description: How the broker compresses batches that it builds itself.
+                    description: Compression codec for batches that the broker builds itself.
                     enum:
                     - none
                     - gzip
@@ -1060,7 +1069,7 @@ spec:
                     nullable: true
                     type: string
                   durability:
-                    description: When a batch counts as stored.
+                    description: Determines when a batch is considered stored.
                     enum:
                     - fsync
                     - replicated
@@ -1068,58 +1077,61 @@ spec:
                     type: string
                   localRetention:
                     description: |-
-                      How long copies of what is in the tier stay on the brokers' disks. Unset: 1 day, of any
-                      size.
+                      Retention limits for local copies of segments that are in the tier. Defaults to 1 day with
+                      no size limit.
                     nullable: true
                     properties:
                       size:
                         description: |-
-                          Drop the oldest copies while a partition takes more than this on a broker's disk: as in
-                          `retention`, such as `5Gi`, or `0` for as soon as they are in the tier, or `unlimited`.
-                          Unset: the cluster's default.
+                          Size of a partition on a broker's disk above which the oldest local copies are deleted, in
+                          the same format as in `retention`, such as `5Gi` or `unlimited`. `0` deletes them as soon as
+                          they are uploaded. If unset, the cluster default applies.
                         maxLength: 24
                         nullable: true
                         pattern: ^([0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?|forever|unlimited|unbounded|-1)$
                         x-kubernetes-int-or-string: true
                       time:
                         description: |-
-                          Drop copies this long after the records were appended: as in `retention`, such as `12h`, or
-                          `0s` for as soon as they are in the tier, or `forever` for as long as the records. Unset: the
-                          cluster's default.
+                          Time after the append at which local copies are deleted, in the same format as in
+                          `retention`, such as `12h`. `0s` deletes them as soon as they are uploaded, and `forever`
+                          keeps them as long as the records are retained. If unset, the cluster default applies.
                         maxLength: 24
                         nullable: true
                         pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0|forever|unlimited|unbounded|-1)$
                         type: string
                     type: object
                   maxMessageBytes:
-                    description: 'The largest batch that is accepted, as stored. Unset: 1048588.'
+                    description: Maximum size of a batch, as stored. Defaults to 1048588.
                     maxLength: 24
                     nullable: true
                     pattern: ^[0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?$
                     x-kubernetes-int-or-string: true
                   partitions:
-                    description: 'Partitions of a topic that is created by a client without a count. Unset: 1.'
+                    description: |-
+                      Number of partitions for a topic that a client creates without specifying one. The default
+                      is 1.
                     format: int32
                     maximum: 10000.0
                     minimum: 1.0
                     nullable: true
                     type: integer
                   retention:
-                    description: 'How long records are kept. Unset: 7 days, of any size.'
+                    description: Retention limits for records. Defaults to 7 days with no size limit.
                     nullable: true
                     properties:
                       size:
                         description: |-
-                          Delete the oldest segments while a partition is larger than this: bytes, or a number with a
-                          unit such as `50Gi` or `50G`, or `unlimited`. Unset: the cluster's default.
+                          Partition size above which the oldest segments are deleted: a number of bytes, a quantity
+                          such as `50Gi` or `50G`, or `unlimited`. If unset, the cluster default applies.
                         maxLength: 24
                         nullable: true
                         pattern: ^([0-9.]+ *([KMGTkmgt][Ii]?)?[Bb]?|forever|unlimited|unbounded|-1)$
                         x-kubernetes-int-or-string: true
                       time:
                         description: |-
-                          Delete records this long after they were appended: numbers with `ms`, `s`, `m`, `h`, `d` or
-                          `w` such as `7d` or `1h30m`, or `forever`. Unset: the cluster's default.
+                          Time after which appended records are deleted: a duration with the units `ms`, `s`, `m`,
+                          `h`, `d` or `w`, such as `7d` or `1h30m`, or `forever`. If unset, the cluster default
+                          applies.
                         maxLength: 24
                         nullable: true
                         pattern: ^(([0-9.]+ *(ms|min|[smhdw]) *)+|0|forever|unlimited|unbounded|-1)$
@@ -1127,15 +1139,16 @@ spec:
                     type: object
                   tiering:
                     description: |-
-                      Whether sealed segments are uploaded to the tier. Unset: `true`. Without effect in a Cluster
-                      without `spec.tier`.
+                      Whether sealed segments are uploaded to the tier. Defaults to `true`. Has no effect unless
+                      `spec.tier` is set.
                     nullable: true
                     type: boolean
                 type: object
               topicNamespaces:
                 description: |-
-                  Namespaces whose Topics this cluster takes; `*` for all. Unset: only its own. Taking a
-                  namespace away leaves its topics as they are, and no longer follows their resources.
+                  Namespaces whose Topic resources may refer to this cluster, or `*` for all. Defaults to the
+                  Cluster's namespace. If a namespace is removed from the list, its topics are kept but its
+                  Topic resources are no longer reconciled.
                 items:
                   type: string
                 maxItems: 256
@@ -1143,9 +1156,9 @@ spec:
                 x-kubernetes-list-type: set
               version:
                 description: |-
-                  Version of the broker. Unset: the operator's own at the creation of the cluster; it stays
-                  when the operator is upgraded, see `status.version`. Changing it restarts the brokers, unless
-                  `image.reference` says what runs.
+                  Broker version. Defaults to the operator's version at the time the cluster was created, and
+                  does not change when the operator is upgraded; see `status.version`. Changing it restarts
+                  the brokers, unless `image.reference` is set.
                 maxLength: 64
                 minLength: 1
                 nullable: true
@@ -1155,64 +1168,64 @@ spec:
             - storage
             type: object
           status:
-            description: What the cluster is.
+            description: The most recently observed state of a cluster.
             nullable: true
             properties:
               address:
-                description: Where clients inside of Kubernetes connect, `host:port`.
+                description: Address for clients within the Kubernetes cluster, as `host:port`.
                 nullable: true
                 type: string
               balancedOver:
                 description: |-
-                  A digest of the brokers and racks that partitions were last balanced over. The operator
-                  rebalances once when these change.
+                  Digest of the brokers and racks across which partitions were last balanced. The operator
+                  rebalances once each time they change.
                 nullable: true
                 type: string
               brokers:
-                description: The brokers, by pod.
+                description: Status of each broker, keyed by pod name.
                 items:
-                  description: One broker. A pod's number and a broker's id are unrelated.
+                  description: Status of one broker. The pod ordinal and the broker ID are unrelated.
                   properties:
                     brokerId:
-                      description: The broker's id in the cluster.
+                      description: ID of the broker in the cluster.
                       format: int32
                       nullable: true
                       type: integer
                     capacity:
-                      description: How large the volume is.
+                      description: Capacity of the volume.
                       nullable: true
                       type: string
                     claim:
-                      description: The volume claim.
+                      description: Name of the PersistentVolumeClaim.
                       nullable: true
                       type: string
                     claimUid:
-                      description: UID of the volume claim.
+                      description: UID of the PersistentVolumeClaim.
                       nullable: true
                       type: string
                     joined:
                       default: false
                       description: |-
-                        Whether the broker on this claim was seen as a member. Only such a claim is deleted when its
-                        broker has left.
+                        Whether the broker on this claim has been observed as a cluster member. Only then is the
+                        claim deleted after its broker has left the cluster.
                       type: boolean
                     node:
-                      description: The node that the pod ran on last.
+                      description: Name of the node on which the pod last ran.
                       nullable: true
                       type: string
                     pod:
-                      description: The pod.
+                      description: Name of the pod.
                       type: string
                     storageId:
-                      description: UUID of its data directory.
+                      description: UUID of the broker's data directory.
                       nullable: true
                       type: string
                     version:
-                      description: Version of the program that runs.
+                      description: Version of the running broker.
                       nullable: true
                       type: string
                     zone:
-                      description: The zone of that node, which is the broker's rack. Unset in a cluster of one broker.
+                      description: Zone of the node, used as the broker's rack. Unset in a single-broker cluster.
                       nullable: true
                       type: string
                   required:
@@ -1227,7 +1240,7 @@ spec:
                 nullable: true
                 type: string
               conditions:
-                description: Ready, Reconciling and Stalled.
+                description: The Ready, Reconciling and Stalled conditions.
                 items:
                   description: Condition contains details for one aspect of the current state of this API Resource.
                   properties:
@@ -1264,28 +1277,28 @@ spec:
                 x-kubernetes-list-type: map
               findings:
                 description: |-
-                  Up to 16 findings of the brokers, the worst first, with their texts as first reported. One
-                  more follows if most brokers share a node or a zone.
+                  Up to 16 health findings from the brokers, most severe first, with their text as first
+                  reported. The operator adds one more if a majority of the brokers share a node or a zone.
                 items:
-                  description: Something that a broker finds wrong.
+                  description: A health problem reported by a broker.
                   properties:
                     message:
-                      description: What is wrong, and why.
+                      description: Human-readable description of the problem and its cause.
                       type: string
                     reason:
-                      description: A word for it, such as `TIER_UNAVAILABLE`.
+                      description: Machine-readable identifier of the problem, such as `TIER_UNAVAILABLE`.
                       type: string
                     remedy:
-                      description: What to do.
+                      description: Recommended action.
                       type: string
                     severity:
-                      description: How bad.
+                      description: Severity of the finding.
                       enum:
                       - Critical
                       - Warning
                       type: string
                     subject:
-                      description: 'What it is about: a broker, a topic''s partition, a file.'
+                      description: The affected object, such as a broker, a partition or a file.
                       type: string
                   required:
                   - message
@@ -1298,50 +1311,50 @@ spec:
                 x-kubernetes-list-type: atomic
               image:
                 description: |-
-                  The broker's image while `spec.image.reference` and `spec.version` are unset: fixed at creation,
-                  and after that the last one that was asked for and has served.
+                  Broker image used while `spec.image.reference` and `spec.version` are unset. It is set at
+                  creation, and afterwards is the last requested image that ran successfully.
                 nullable: true
                 type: string
               lastValidSpec:
-                description: The last valid spec, as JSON. It stays in force while a newer one is rejected.
+                description: The last valid spec, as JSON. It remains in effect while a newer spec is rejected.
                 nullable: true
                 type: string
               observedGeneration:
-                description: The generation of the spec that this status is about.
+                description: The generation of the spec that this status reflects.
                 format: int64
                 nullable: true
                 type: integer
               readyReplicas:
                 default: 0
-                description: How many brokers serve.
+                description: Number of brokers that are ready to serve.
                 format: int32
                 type: integer
               rejectedGeneration:
                 description: |-
-                  The generation whose configuration a broker rejected. It is not applied later, when no
-                  broker runs to check it.
+                  The generation whose configuration a broker rejected. It is recorded so that the
+                  configuration is not applied later, when no broker is running to validate it.
                 format: int64
                 nullable: true
                 type: integer
               replicas:
                 default: 0
-                description: How many broker pods there are.
+                description: Number of broker pods.
                 format: int32
                 type: integer
               selector:
-                description: Selects the broker's pods, for `kubectl scale` and autoscalers.
+                description: Label selector for the broker pods, used by `kubectl scale` and autoscalers.
                 nullable: true
                 type: string
               tier:
                 description: |-
-                  The bucket that holds the sealed segments, such as `s3://acme-logs/headwater/prod`, since the
-                  object storage has answered a broker. `spec.tier` must name it from then on.
+                  Bucket that holds the sealed segments, such as `s3://acme-logs/headwater/prod`. It is set
+                  once a broker has reached the bucket. From then on, `spec.tier` must refer to it.
                 nullable: true
                 type: string
               version:
                 description: |-
-                  The broker's version while `spec.version` is unset: fixed at creation, and after that the last
-                  one that was asked for and has served.
+                  Broker version used while `spec.version` is unset. It is set at creation, and afterwards is
+                  the last requested version that ran successfully.
                 nullable: true
                 type: string
             type: object

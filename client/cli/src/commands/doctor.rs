@@ -315,7 +315,8 @@ async fn fetch(client: &Client, topic: &str, timeout: Duration) -> Outcome<((), 
         Some(value) if value.as_ref() == b"headwater doctor" => {
             Ok(((), "the same record read back".to_owned()))
         }
-        other => Err(Failure::new("the record read differs from the one written").why(format!("it read {other:?}"))),
+        other => Err(Failure::new("the record read differs from the one written")
+            .why(format!("it read {other:?}"))),
     }
 }
 

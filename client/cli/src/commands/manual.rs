@@ -16,7 +16,7 @@ pub(crate) fn run(args: &Args, program: clap::Command) -> Outcome {
     write(program, &args.dir)?;
     #[cfg(feature = "embedded")]
     write(
-        <headwater_broker::args::Args as clap::CommandFactory>::command(),
+        <headwater_broker::program::args::Args as clap::CommandFactory>::command(),
         &args.dir,
     )?;
     Ok(())

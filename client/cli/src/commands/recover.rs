@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use headwater_broker::recover::{LocalCopy, PartitionPlan, Plan, Recovery};
+use headwater_broker::program::recover::{LocalCopy, PartitionPlan, Plan, Recovery};
 use serde::Serialize;
 
 use crate::commands::confirm::ConfirmArgs;

@@ -153,7 +153,9 @@ fn execute(page: &str, endpoint: &str) {
         .collect();
     assert!(!commands.is_empty(), "{page} has no commands to run");
     let program = program();
-    let directory = Path::new(program.get_program()).parent().expect("a directory");
+    let directory = Path::new(program.get_program())
+        .parent()
+        .expect("a directory");
     let variables = || {
         program
             .get_envs()

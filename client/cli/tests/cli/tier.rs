@@ -61,7 +61,11 @@ impl FakeBroker {
     }
 
     fn tiering(&self) -> Option<bool> {
-        self.shared.config.lock().expect("the lock is not poisoned").tiering
+        self.shared
+            .config
+            .lock()
+            .expect("the lock is not poisoned")
+            .tiering
     }
 }
 

@@ -93,7 +93,8 @@ impl ConsumerService for Consumer {
             };
             std::future::ready(!request.as_ref().is_ok_and(is_leave))
         });
-        let heartbeat = move |_| response(ConsumeMessage::Heartbeat(v1::SubscribeHeartbeat::default()));
+        let heartbeat =
+            move |_| response(ConsumeMessage::Heartbeat(v1::SubscribeHeartbeat::default()));
         let responses = futures::stream::iter(first).chain(requests.map(heartbeat));
         Ok(Response::new(Box::pin(responses)))
     }

@@ -86,7 +86,11 @@ async fn claim_and_secret_are_deleted_by_uid_after_the_pod() {
 
 #[tokio::test]
 async fn foreign_objects_with_the_same_names_are_kept() {
-    let log = reconcile_deletion(Some(deleted_cluster()), cluster_objects(false, "other-owner")).await;
+    let log = reconcile_deletion(
+        Some(deleted_cluster()),
+        cluster_objects(false, "other-owner"),
+    )
+    .await;
     assert_eq!(
         log.summary(),
         ["PATCH clusters/demo"],

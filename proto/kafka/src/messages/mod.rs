@@ -85,8 +85,7 @@ pub use sync_group::{SyncGroupRequest, SyncGroupResponse};
 use crate::error::CodecError;
 use crate::wire::{Field, Wire, read};
 
-/// What clients can ask for, by Kafka's numbers.
-#[expect(missing_docs, reason = "the names are Kafka's")]
+/// The supported APIs, with Kafka's key numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 #[repr(i16)]
 pub enum ApiKey {
@@ -128,7 +127,7 @@ pub enum ApiKey {
 }
 
 impl ApiKey {
-    /// All that are served.
+    /// All supported APIs.
     pub const ALL: [ApiKey; 35] = [
         ApiKey::Produce,
         ApiKey::Fetch,
@@ -167,7 +166,7 @@ impl ApiKey {
         ApiKey::DescribeProducers,
     ];
 
-    /// The versions that are served.
+    /// Returns the supported versions.
     pub fn versions(self) -> RangeInclusive<i16> {
         match self {
             ApiKey::Produce => 3..=12,
@@ -250,8 +249,7 @@ impl ApiKey {
     }
 }
 
-/// What a client asks.
-#[expect(missing_docs, reason = "the names are Kafka's")]
+/// The body of a request.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Request {
     Produce(ProduceRequest),
@@ -291,8 +289,7 @@ pub enum Request {
     DescribeProducers(DescribeProducersRequest),
 }
 
-/// What it is answered.
-#[expect(missing_docs, reason = "the names are Kafka's")]
+/// The body of a response.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Response {
     Produce(ProduceResponse),
@@ -378,7 +375,7 @@ impl Request {
 }
 
 impl Response {
-    /// The API that it belongs to, and its body.
+    /// Returns the response's API key and body.
     pub(crate) fn body(&mut self) -> (ApiKey, &mut dyn Field) {
         match self {
             Response::Produce(body) => (ApiKey::Produce, body),

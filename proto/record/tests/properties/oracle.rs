@@ -28,7 +28,11 @@ fn reference_codec(codec: Compression) -> reference::Compression {
     }
 }
 
-fn to_reference(record: &Record, index: i32, producer: Option<ProducerIdentity>) -> reference::Record {
+fn to_reference(
+    record: &Record,
+    index: i32,
+    producer: Option<ProducerIdentity>,
+) -> reference::Record {
     let base_sequence = producer.map_or(0, |producer| producer.base_sequence);
     reference::Record {
         transactional: false,

@@ -5,9 +5,6 @@ use std::fmt::Write as _;
 
 use super::Api;
 
-/// Attribute for the enums that have one variant per API.
-const NAMES: &str = "#[expect(missing_docs, reason = \"the names are Kafka's\")]";
-
 /// Returns the module's source code.
 pub(super) fn module(apis: &[Api]) -> String {
     let each = |line: &dyn Fn(&Api) -> String| apis.iter().map(line).collect::<String>();
@@ -45,7 +42,6 @@ pub(super) fn module(apis: &[Api]) -> String {
     let _ = write!(
         code,
         "/// The supported APIs, with Kafka's key numbers.
-        {NAMES}
         #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
         #[repr(i16)]
         pub enum ApiKey {{ {variants} }}
@@ -75,7 +71,6 @@ pub(super) fn module(apis: &[Api]) -> String {
         let _ = write!(
             code,
             "/// {about}
-            {NAMES}
             #[derive(Debug, Clone, PartialEq)]
             pub enum {name} {{ {variants} }}\n\n"
         );

@@ -188,7 +188,10 @@ fn a_rejoining_member_keeps_its_partitions_and_fences_its_old_connection() {
     };
     assert_eq!(assignment.partitions, first.assigned);
     assert_eq!(kept, first.assigned, "it keeps its positions");
-    assert!(!second.heartbeat(&mut harness), "other members are unaffected");
+    assert!(
+        !second.heartbeat(&mut harness),
+        "other members are unaffected"
+    );
 
     let stale = harness
         .request(GROUP, Request::Heartbeat(first.caller.clone()))

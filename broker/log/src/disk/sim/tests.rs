@@ -257,7 +257,11 @@ fn successful_sync_after_a_failed_one_makes_nothing_durable() {
         let on_device = disk.crash(Survival::Everything).read(Path::new(F)).unwrap();
         let mut seen = [0; 4];
         file.read_at_uncached(&mut seen, 0).unwrap();
-        assert_eq!(seen.to_vec(), on_device, "an uncached read reveals the loss");
+        assert_eq!(
+            seen.to_vec(),
+            on_device,
+            "an uncached read reveals the loss"
+        );
         lost += u32::from(on_device == [1; 4]);
     }
     assert!((1..20).contains(&lost), "{lost} of 20 lost");

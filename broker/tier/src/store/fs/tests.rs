@@ -26,7 +26,9 @@ fn open_as(disk: &SimDisk, owner: u128) -> FsStore {
 
 /// Resolves a future immediately. These stores run their work inline, so they never wait.
 fn run_now<T>(future: impl Future<Output = T>) -> T {
-    future.now_or_never().expect("the future is ready immediately")
+    future
+        .now_or_never()
+        .expect("the future is ready immediately")
 }
 
 fn read_all(store: &FsStore, key: &str) -> Result<Bytes, StoreError> {

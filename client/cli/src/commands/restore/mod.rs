@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
-use headwater_broker::restore::{Progress, RestoreOptions, restore};
+use headwater_broker::program::restore::{Progress, RestoreOptions, restore};
 use indicatif::{ProgressBar, ProgressStyle};
 
 use self::view::ReportView;

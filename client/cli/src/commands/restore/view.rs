@@ -1,6 +1,6 @@
 //! Text output of a restore report.
 
-use headwater_broker::restore::{PartitionReport, RestoreReport, TopicReport};
+use headwater_broker::program::restore::{PartitionReport, RestoreReport, TopicReport};
 use serde::Serialize;
 
 use crate::output::{Printable, columns, key_values};
@@ -189,7 +189,7 @@ fn next_steps(report: &RestoreReport) -> String {
 
 #[cfg(test)]
 mod tests {
-    use headwater_broker::restore::{HoldReport, ProblemReport};
+    use headwater_broker::program::restore::{HoldReport, ProblemReport};
 
     use super::*;
     use crate::failure::Exit;

@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use headwater_broker::restore::{ReleaseOptions, release};
+use headwater_broker::program::restore::{ReleaseOptions, release};
 
 use crate::failure::{Failure, Outcome};
 use crate::session::Session;

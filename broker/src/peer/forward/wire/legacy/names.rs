@@ -72,7 +72,7 @@ tagged!(replica::Rejection {
     "NotEnoughReplicas" => NotEnoughReplicas { "in_sync" => in_sync: usize, "min" => min: usize },
     "StorageFull" => StorageFull,
     "AboveHighWatermark" => AboveHighWatermark {
-        "asked" => asked: Offset,
+        "asked" => requested: Offset,
         "high_watermark" => high_watermark: Offset,
     },
     "StorageFailed" => StorageFailed,
@@ -98,7 +98,7 @@ object!(AppendedBatch {
 object!(PartitionKey { "topic" => topic: Uuid, "index" => index: u32 });
 
 tagged!(CoordinatorRequest {
-    "Of" => Of(group: GroupKey, request: group::Request),
+    "Of" => Group(group: GroupKey, request: group::Request),
     "List" => List {
         "namespace" => namespace: Option<String>,
         "after" => after: Option<GroupKey>,
@@ -111,7 +111,7 @@ tagged!(group::Request {
     "Heartbeat" => Heartbeat(value: group::Caller),
     "Leave" => Leave(value: group::Caller),
     "Commit" => Commit {
-        "by" => by: Option<group::Caller>,
+        "by" => caller: Option<group::Caller>,
         "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)>,
     },
     "FetchOffsets" => FetchOffsets { "partitions" => partitions: Option<Vec<PartitionKey>> },
@@ -135,7 +135,7 @@ object!(group::Join {
 object!(group::Caller {
     "member" => member: MemberId,
     "instance" => instance: Option<InstanceId>,
-    "joined" => joined: GroupEpoch,
+    "joined" => join_epoch: GroupEpoch,
     "epoch" => epoch: GroupEpoch,
 });
 
@@ -143,9 +143,9 @@ object!(Assignment { "epoch" => epoch: GroupEpoch, "partitions" => partitions: V
 
 tagged!(group::Response {
     "Joined" => Joined {
-        "joined" => joined: GroupEpoch,
+        "joined" => join_epoch: GroupEpoch,
         "assignment" => assignment: Assignment,
-        "kept" => kept: Vec<PartitionKey>,
+        "kept" => retained: Vec<PartitionKey>,
     },
     "Heartbeat" => Heartbeat(value: Option<Assignment>),
     "Done" => Done,
@@ -156,7 +156,7 @@ tagged!(group::Response {
     "Classic" => Classic(value: classic::Response),
 });
 
-tagged!(Progress { "Committed" => Committed(value: CommittedOffset), "Nowhere" => Nowhere, "Added" => Added });
+tagged!(Progress { "Committed" => Committed(value: CommittedOffset), "Nowhere" => NoOffset, "Added" => NewPartition });
 
 tagged!(GroupKind { "Consumer" => Consumer, "Classic" => Classic });
 
@@ -178,7 +178,7 @@ tagged!(classic::Request {
     "Sync" => Sync(value: Box<classic::Sync>),
     "Heartbeat" => Heartbeat(value: classic::Caller),
     "Leave" => Leave(value: Vec<classic::LeavingMember>),
-    "Commit" => Commit { "by" => by: classic::Caller, "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)> },
+    "Commit" => Commit { "by" => caller: classic::Caller, "offsets" => offsets: Vec<(PartitionKey, CommittedOffset)> },
 });
 
 object!(classic::Join {
@@ -190,7 +190,7 @@ object!(classic::Join {
     "protocol_type" => protocol_type: String,
     "protocols" => protocols: Vec<classic::Protocol>,
     "subscription" => subscription: Subscription,
-    "id_first" => id_first: bool,
+    "id_first" => require_known_member_id: bool,
     "can_skip_assignment" => can_skip_assignment: bool,
 });
 
@@ -203,7 +203,7 @@ object!(classic::Caller {
 });
 
 object!(classic::Sync {
-    "by" => by: classic::Caller,
+    "by" => caller: classic::Caller,
     "protocol_type" => protocol_type: Option<String>,
     "protocol" => protocol: Option<String>,
     "assignments" => assignments: Vec<(MemberId, classic::MemberAssignment)>,
@@ -217,7 +217,7 @@ tagged!(classic::LeavingMember {
 });
 
 tagged!(classic::Response {
-    "IdGiven" => IdGiven(value: MemberId),
+    "IdGiven" => MemberIdRequired(value: MemberId),
     "Joined" => Joined(value: Box<classic::Joined>),
     "Synced" => Synced(value: classic::Synced),
     "Done" => Done,
@@ -263,7 +263,7 @@ object!(GroupSummary {
     "assignor" => assignor: Assignor,
     "members" => members: usize,
     "empty_since_ms" => empty_since_ms: Option<i64>,
-    "agreed" => agreed: Option<ClassicProtocol>,
+    "agreed" => classic_protocol: Option<ClassicProtocol>,
 });
 
 object!(ClassicProtocol { "protocol_type" => protocol_type: String, "protocol" => protocol: String });
@@ -312,7 +312,7 @@ tagged!(group::Rejection {
     },
     "UnknownPartition" => UnknownPartition { "partition" => partition: PartitionKey },
     "MetadataTooLong" => MetadataTooLong { "bytes" => bytes: usize },
-    "Timeout" => Timeout {
+    "Timeout" => InvalidTimeout {
         "field" => field: Cow<'static, str>,
         "got_ms" => got_ms: u32,
         "min_ms" => min_ms: u32,
@@ -321,14 +321,14 @@ tagged!(group::Rejection {
     "GroupNotFound" => GroupNotFound { "group" => group: GroupKey },
     "GroupNotEmpty" => GroupNotEmpty { "group" => group: GroupKey, "members" => members: usize },
     "TopicSubscribed" => TopicSubscribed { "group" => group: GroupKey, "topic" => topic: TopicName },
-    "OtherKind" => OtherKind { "group" => group: GroupKey },
+    "OtherKind" => GroupKindMismatch { "group" => group: GroupKey },
     "NoCommonProtocol" => NoCommonProtocol {
         "group" => group: GroupKey,
         "protocol_type" => protocol_type: String,
         "protocols" => protocols: Vec<String>,
     },
     "RebalanceInProgress" => RebalanceInProgress { "group" => group: GroupKey },
-    "OtherGeneration" => OtherGeneration {
+    "OtherGeneration" => IllegalGeneration {
         "member" => member: MemberId,
         "generation" => generation: GenerationId,
         "current" => current: GenerationId,

@@ -78,18 +78,29 @@ macro_rules! pair {
     };
 }
 
+/// The variable that `field` or `field: variable` binds.
+macro_rules! binding {
+    ($field:ident) => {
+        $field
+    };
+    ($field:ident $variable:ident) => {
+        $variable
+    };
+}
+
 /// An enum as a message whose only field is the `oneof kind`. Each right side serves as an expression and as a pattern.
 macro_rules! oneof {
     ($domain:ty => $proto:ident in $module:ident {
-        $($variant:ident $(($($item:ident),*))? $({ $($field:ident: $binding:ident),* })? => $case:ident $payload:tt,)*
+        $($variant:ident $(($($item:ident),*))? $({ $($field:ident $(: $variable:ident)?),* })?
+            => $case:ident $payload:tt,)*
     }) => {
         impl Proto<v1::$proto> for $domain {
             fn into_proto(self) -> v1::$proto {
                 use v1::$module::*;
                 let kind = match self {
-                    $(Self::$variant $(($($item),*))? $({ $($field: $binding),* })? => {
+                    $(Self::$variant $(($($item),*))? $({ $($field $(: $variable)?),* })? => {
                         $($(let $item = $item.into_proto();)*)?
-                        $($(let $binding = $binding.into_proto();)*)?
+                        $($(let binding!($field $($variable)?) = binding!($field $($variable)?).into_proto();)*)?
                         Kind::$case $payload
                     })*
                 };
@@ -101,7 +112,7 @@ macro_rules! oneof {
                 Ok(match proto.kind.ok_or(DecodeError::Missing(stringify!($proto)))? {
                     $(Kind::$case $payload => Self::$variant
                         $(($(Proto::from_proto($item)?),*))?
-                        $({ $($field: Proto::from_proto($binding)?),* })?,)*
+                        $({ $($field: Proto::from_proto(binding!($field $($variable)?))?),* })?,)*
                 })
             }
         }

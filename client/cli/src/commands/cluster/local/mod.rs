@@ -56,7 +56,7 @@ pub(crate) struct StartArgs {
 #[derive(Debug, clap::Args)]
 pub(crate) struct BrokerArgs {
     #[command(flatten)]
-    broker: headwater_broker::args::Args,
+    broker: headwater_broker::program::args::Args,
 }
 
 /// Runs the cluster until Ctrl-C, or until no broker is left.
@@ -177,7 +177,9 @@ pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
 
 /// Reads settings from the file and flags only. Environment variables are ignored, because all
 /// brokers would inherit the same ones.
-fn settings(args: &headwater_broker::args::Args) -> Result<(RawConfig, Settings), ConfigError> {
+fn settings(
+    args: &headwater_broker::program::args::Args,
+) -> Result<(RawConfig, Settings), ConfigError> {
     let layers = args.layers(std::iter::empty())?;
     let raw = RawConfig::read(&layers)?;
     let settings = Settings::parse(&raw, &Machine::detect()?)?;

@@ -1,0 +1,154 @@
+//! Detects that this broker has lost the quorum, and whether the cluster may be working without it.
+
+use std::error::Error;
+use std::io;
+use std::sync::Arc;
+
+use futures::future::join_all;
+use headwater_core::ids::BrokerId;
+use headwater_proto::v1::GetClusterRequest;
+use headwater_proto::v1::cluster_service_client::ClusterServiceClient;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tonic::Status;
+
+use crate::metadata::MetadataHandle;
+use crate::peer::forward::Forwarding;
+use crate::runtime::clock::Clock;
+use crate::runtime::lifecycle::Readiness;
+use crate::runtime::limits::{CONTACT_POLL_INTERVAL, CONTACT_PROBE_TIMEOUT};
+use crate::storage::session::Session;
+
+const ISOLATED: &str = "this broker cannot reach the quorum, which may be working without it; \
+                        check the network between the brokers";
+
+/// This broker's contact with the metadata quorum.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Contact {
+    /// The broker is in contact with the quorum, or lost contact only a moment ago.
+    #[default]
+    Connected,
+    /// No majority is available, so no other broker would serve clients better.
+    NoQuorum,
+    /// A majority is, or may be, working without this broker.
+    Isolated,
+}
+
+/// The result of probing another voter.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Probe {
+    InQuorum,
+    /// The voter has no quorum either, or is known to be down.
+    NotInQuorum,
+    /// No response. A dead host and a broken network are indistinguishable.
+    Silent,
+}
+
+/// A single broker is its own quorum.
+pub(crate) fn in_quorum(metadata: &MetadataHandle, session: &Session, clock: &Clock) -> bool {
+    let is_alone = metadata.image().brokers().count() < 2;
+    let has_session = !session.is_expired(clock.now().monotonic_ms);
+    is_alone || (has_session && metadata.quorum().leader.is_some())
+}
+
+pub(crate) struct MonitorParts {
+    pub(crate) metadata: MetadataHandle,
+    pub(crate) session: Session,
+    pub(crate) clock: Clock,
+    pub(crate) forwarding: Option<Arc<Forwarding>>,
+    pub(crate) contact: watch::Sender<Contact>,
+}
+
+/// Keeps the contact and the readiness current. Never returns.
+pub(crate) async fn monitor(parts: MonitorParts, readiness: watch::Sender<Readiness>) {
+    let mut previous = Contact::Connected;
+    loop {
+        sleep(CONTACT_POLL_INTERVAL).await;
+        let observed = observe(&parts).await;
+        // A loss counts once it is seen twice in a row: brokers learn of a new quorum leader at different times.
+        let repeated = std::mem::replace(&mut previous, observed) == observed;
+        if !repeated && observed != Contact::Connected {
+            continue;
+        }
+        let update = |contact: &mut Contact| std::mem::replace(contact, observed) != observed;
+        if parts.contact.send_if_modified(update) {
+            tracing::info!(contact = ?observed, "contact with the quorum has changed");
+        }
+        // Other reasons to be unready take precedence.
+        let isolated = Readiness::NotReady(ISOLATED.to_owned());
+        let (from, to) = match observed {
+            Contact::Isolated => (Readiness::Ready, isolated),
+            _ => (isolated, Readiness::Ready),
+        };
+        readiness.send_if_modified(|readiness| {
+            let applies = *readiness == from;
+            if applies {
+                *readiness = to;
+            }
+            applies
+        });
+    }
+}
+
+async fn observe(parts: &MonitorParts) -> Contact {
+    let is_connected = || in_quorum(&parts.metadata, &parts.session, &parts.clock);
+    if is_connected() {
+        return Contact::Connected;
+    }
+    let voters = parts.metadata.quorum().voters.current.clone();
+    let others = voters.iter().filter(|id| **id != parts.metadata.own_id());
+    let probes = join_all(others.map(|id| probe(parts, *id))).await;
+    if is_connected() {
+        Contact::Connected
+    } else {
+        classify(voters.len(), &probes)
+    }
+}
+
+fn classify(voters: usize, probes: &[Probe]) -> Contact {
+    let silent = probes.iter().filter(|it| **it == Probe::Silent).count();
+    if probes.contains(&Probe::InQuorum) || silent > voters / 2 {
+        Contact::Isolated
+    } else {
+        Contact::NoQuorum
+    }
+}
+
+async fn probe(parts: &MonitorParts, peer: BrokerId) -> Probe {
+    let Some(Ok(channel)) = parts.forwarding.as_ref().map(|it| it.channel(peer)) else {
+        return Probe::NotInQuorum;
+    };
+    let mut client = ClusterServiceClient::new(channel);
+    let response = client.get_cluster(GetClusterRequest {});
+    match timeout(CONTACT_PROBE_TIMEOUT, response).await {
+        Ok(Ok(cluster)) if cluster.get_ref().in_quorum == Some(true) => Probe::InQuorum,
+        Ok(Ok(_)) => Probe::NotInQuorum,
+        Ok(Err(status)) if is_down(&status) => Probe::NotInQuorum,
+        Ok(Err(_)) | Err(_) => Probe::Silent,
+    }
+}
+
+/// Whether the peer rejected the request or refused the connection, or its name does not resolve.
+fn is_down(status: &Status) -> bool {
+    let is_rejected = |error: &(dyn Error + 'static)| {
+        let kind = error.downcast_ref().map(io::Error::kind);
+        kind == Some(io::ErrorKind::ConnectionRefused)
+    };
+    // Only transport errors have a source. Hyper has no public type for a failed lookup.
+    let mut causes = std::iter::successors(status.source(), |error| (*error).source());
+    status.source().is_none() || causes.any(|it| is_rejected(it) || it.to_string() == "dns error")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Probe::{InQuorum, NotInQuorum, Silent};
+    use super::*;
+
+    #[test]
+    fn a_broker_is_isolated_only_if_the_others_can_be_a_majority() {
+        assert_eq!(classify(3, &[InQuorum, NotInQuorum]), Contact::Isolated);
+        assert_eq!(classify(3, &[Silent, Silent]), Contact::Isolated);
+        assert_eq!(classify(3, &[Silent, NotInQuorum]), Contact::NoQuorum);
+        assert_eq!(classify(2, &[Silent]), Contact::NoQuorum);
+    }
+}

@@ -1,0 +1,38 @@
+//! Conversions of public messages that forwarded reads also use.
+
+use headwater_proto::v1;
+use headwater_record::{Header, Offset, Record, StoredRecord};
+
+use crate::storage::partition::read::Position;
+
+/// Converts a position that another broker has to resolve.
+pub(crate) fn position_to_wire(position: Position) -> v1::Position {
+    use v1::position::Position as Wire;
+    let position = match position {
+        Position::Offset(offset) => Wire::Offset(offset),
+        Position::Timestamp(timestamp_ms) => Wire::TimestampMs(timestamp_ms),
+        Position::Earliest => Wire::Bound(v1::Bound::Earliest.into()),
+        Position::Latest => Wire::Bound(v1::Bound::Latest.into()),
+        Position::Last(count) => Wire::LastN(i64::try_from(count).unwrap_or(i64::MAX)),
+    };
+    v1::Position {
+        position: Some(position),
+    }
+}
+
+/// Converts a record fetched from another broker. The limits for produced records do not apply:
+/// batches can exceed them.
+pub(crate) fn stored_record(wire: v1::Record) -> StoredRecord {
+    let headers = wire.headers.into_iter().map(|header| Header {
+        name: header.name,
+        value: header.value,
+    });
+    let record = Record {
+        key: wire.key,
+        value: wire.value,
+        headers: headers.collect(),
+        timestamp_ms: wire.timestamp_ms.unwrap_or_default(),
+    };
+    let offset = Offset::from_i64(wire.offset).unwrap_or_default();
+    StoredRecord { offset, record }
+}

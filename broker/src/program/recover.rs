@@ -1,0 +1,220 @@
+//! `headwater quorum recover`: rebuilds the quorum from the data directory of one stopped broker.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use anyhow::{Context as _, ensure};
+use headwater_core::ids::{BrokerId, PartitionIdx, StorageId};
+use headwater_core::metadata::{Format, Identity, Image, Partition};
+use headwater_core::quorum::{Survivor, Voters};
+use headwater_log::{Disk, OsDisk};
+use headwater_tier::bucket;
+use serde::Serialize;
+use uuid::Uuid;
+
+use crate::runtime::clock::boot_id;
+use crate::tier::metadata_head;
+use crate::tier::store::{self, StoreMetrics, StoreOptions};
+
+/// The state of the survivor's copy of a partition, according to its own metadata.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum LocalCopy {
+    /// In sync or eligible.
+    Complete,
+    /// May lack acknowledged records.
+    OutOfSync,
+    /// Only the tier's records remain.
+    Absent,
+}
+
+/// One partition before the recovery.
+#[derive(Debug, Serialize)]
+pub struct PartitionPlan {
+    /// The topic's name; may be the groups topic.
+    pub topic: String,
+    pub partition: u32,
+    /// The copy on this disk.
+    pub local_copy: LocalCopy,
+    /// The offset after the last record in the tier.
+    pub tier_end_offset: Option<u64>,
+}
+
+/// The effects of a recovery.
+#[derive(Debug, Serialize)]
+pub struct Plan {
+    /// The surviving broker.
+    pub broker_id: u32,
+    /// Brokers that are retired permanently.
+    pub brokers_given_up: Vec<u32>,
+    /// Term of the last metadata entry on this disk.
+    pub term: u64,
+    /// Index of that entry. Later changes are lost.
+    pub index: u64,
+    /// False if this broker is already the only one.
+    pub is_needed: bool,
+    /// The directory that receives the old metadata files.
+    pub backup_dir: PathBuf,
+    pub partitions: Vec<PartitionPlan>,
+    /// Commands that make topics with a minimum ISR above one writable again.
+    pub commands_for_writes: Vec<String>,
+    /// Commands that restore the replication factors once new brokers have joined.
+    pub commands_for_replicas: Vec<String>,
+}
+
+/// A planned recovery. Holds the lock of the data directory.
+pub struct Recovery {
+    dir: PathBuf,
+    own_id: BrokerId,
+    survivor: Survivor,
+}
+
+impl Recovery {
+    /// Locks and reads a data directory.
+    pub fn open(dir: &Path) -> anyhow::Result<Recovery> {
+        let path = dir.display();
+        ensure!(
+            dir.join("identity").is_file(),
+            "{path} is not a broker's data directory; check --data-dir"
+        );
+        let disk = OsDisk::open(dir);
+        let disk = disk.with_context(|| format!("cannot lock {path}; stop its broker first"))?;
+        let disk: Arc<dyn Disk> = Arc::new(disk);
+        let identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())?;
+        ensure!(
+            Format::detect(&*disk) == Some(Format::Quorum),
+            "{path} has no readable quorum log; a single broker needs no recovery"
+        );
+        let survivor = Survivor::open(disk)?;
+        let own_id = identity.broker();
+        let own_id = own_id
+            .filter(|own_id| survivor.image.broker(*own_id).is_some())
+            .context("this broker is retired or has no metadata yet; choose another")?;
+        let dir = dir.to_owned();
+        Ok(Recovery {
+            dir,
+            own_id,
+            survivor,
+        })
+    }
+
+    /// Whether the metadata references objects in a tier.
+    pub fn has_tier(&self) -> bool {
+        self.survivor
+            .image
+            .all_partitions()
+            .any(|(_, partition)| partition.tier.is_some())
+    }
+
+    /// Adopts uploads that this broker's metadata lacks. Garbage collection would otherwise delete them.
+    pub async fn read_tier(&mut self, url: &str, credentials: Option<&Path>) -> anyhow::Result<()> {
+        let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
+        let store = store::open(url, credentials, &self.dir, &options, &metrics)?;
+        let image = &mut self.survivor.image;
+        let cluster = image.cluster().context("the cluster is not formed")?.id;
+        ensure!(
+            bucket::clusters(&*store).await?.contains(&cluster.0),
+            "{} has no objects of cluster {cluster}; specify the brokers' tier.url",
+            store::redacted(url)
+        );
+        let heads = image.all_partitions().map(|(key, it)| (key, it.tier));
+        for (key, current) in heads.collect::<Vec<_>>() {
+            let newest = bucket::newest_manifest(&*store, cluster.0, key).await?;
+            let Some(head) = newest.found.map(|it| metadata_head(it.head())) else {
+                continue;
+            };
+            if current.is_none_or(|current| head.number > current.number && head.end >= current.end)
+            {
+                ensure!(image.set_tier_head(key, head), "invalid manifest: {head:?}");
+            }
+        }
+        Ok(())
+    }
+
+    /// Computes the effects of the recovery without changing anything.
+    pub fn plan(&self) -> Plan {
+        let Survivor { image, last, .. } = &self.survivor;
+        let others = image.brokers().filter(|broker| broker.id != self.own_id);
+        let brokers_given_up: Vec<u32> = others.map(|broker| broker.id.0).collect();
+        let mut partitions = Vec::new();
+        for topic in image.all_topics() {
+            for (PartitionIdx(index), it) in (0..).map(PartitionIdx).zip(&topic.partitions) {
+                partitions.push(PartitionPlan {
+                    topic: topic.name.to_string(),
+                    partition: index,
+                    local_copy: local_copy(it, self.own_id),
+                    tier_end_offset: it.tier.map(|head| head.end.get()),
+                });
+            }
+        }
+        let (commands_for_writes, commands_for_replicas) = commands(image);
+        let backup = format!("metadata.before-recovery-{}-{}", last.term, last.index);
+        Plan {
+            broker_id: self.own_id.0,
+            is_needed: !brokers_given_up.is_empty()
+                || self.survivor.is_rejoining
+                || self.survivor.voters != Voters::single(self.own_id),
+            brokers_given_up,
+            term: last.term,
+            index: last.index,
+            backup_dir: self.dir.join(backup),
+            partitions,
+            commands_for_writes,
+            commands_for_replicas,
+        }
+    }
+
+    /// Copies the old metadata, then replaces it. After a crash, run the recovery again.
+    pub fn apply(self) -> anyhow::Result<()> {
+        let backup = self.plan().backup_dir;
+        let image = self.survivor.image.clone().recovered(self.own_id)?;
+        back_up(&self.dir, &backup)
+            .with_context(|| format!("copying the metadata to {}", backup.display()))?;
+        Ok(self.survivor.form_quorum(self.own_id, &image)?)
+    }
+}
+
+fn local_copy(partition: &Partition, own_id: BrokerId) -> LocalCopy {
+    if partition.isr.contains(&own_id) || partition.eligible.contains(&own_id) {
+        LocalCopy::Complete
+    } else if partition.replicas.contains(&own_id) {
+        LocalCopy::OutOfSync
+    } else {
+        LocalCopy::Absent
+    }
+}
+
+fn commands(image: &Image) -> (Vec<String>, Vec<String>) {
+    let (mut writes, mut replicas) = (Vec::new(), Vec::new());
+    for topic in image.topics().filter(|it| it.replication_factor > 1) {
+        let edit = format!("headwater topic edit {}", topic.name);
+        let mut grow = format!("{edit} --replication-factor {}", topic.replication_factor);
+        if let Some(minimum @ 2..) = topic.config.min_in_sync_replicas {
+            writes.push(format!(
+                "{edit} --replication-factor 1 --min-in-sync-replicas 1"
+            ));
+            grow.push_str(&format!(" --min-in-sync-replicas {minimum}"));
+        }
+        replicas.push(grow);
+    }
+    (writes, replicas)
+}
+
+/// Backs up the metadata directory. A complete backup from an interrupted run is kept, because its
+/// vote file is still the original.
+fn back_up(dir: &Path, backup: &Path) -> std::io::Result<()> {
+    if !backup.exists() {
+        let partial = dir.join("metadata.partial");
+        fs::create_dir_all(&partial)?;
+        for entry in fs::read_dir(dir.join("metadata"))? {
+            let entry = entry?;
+            let copy = partial.join(entry.file_name());
+            fs::copy(entry.path(), &copy)?;
+            File::open(copy)?.sync_all()?;
+        }
+        File::open(&partial)?.sync_all()?;
+        fs::rename(partial, backup)?;
+    }
+    File::open(dir)?.sync_all()
+}

@@ -1,0 +1,431 @@
+//! Restores a new broker from a bucket alone: topics, settings, tiered records and producer state.
+//!
+//! The new cluster has its own UUID and writes only under that prefix. The exception is a fence or
+//! a hold on the old cluster's objects, which the new cluster's first manifests reference.
+//! `docs/format/tier.md` ("Rebuilding a cluster") defines which objects are used, and
+//! `docs/format/metadata.md` the order in which the directory is filled. Until the last step, a
+//! marker file flags the directory as unfinished: no broker starts on it, and running the same
+//! restore again starts over.
+
+mod directory;
+mod groups;
+mod partition;
+mod protect;
+mod release;
+mod report;
+mod source;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow, ensure};
+use futures::future::LocalBoxFuture;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use headwater_core::ids::{ClusterId, ProducerId};
+use headwater_core::metadata::TierHead;
+use headwater_log::highest_producer_id;
+use headwater_tier::{CacheLimits, Depth, Manifest, Store, Tier};
+use uuid::Uuid;
+
+pub(crate) use directory::check_finished;
+pub use release::{ReleaseOptions, release};
+pub use report::{
+    HoldReport, LoweredOffset, PartitionReport, ProblemReport, RestoreReport, TopicReport,
+    UnreadableObject, VanishedTopic,
+};
+
+use crate::tier::store::{self, StoreMetrics, StoreOptions};
+use directory::{DirectoryState, UnfinishedRestore};
+use groups::RestoredGroups;
+use partition::{PartitionScan, ScanProgress};
+use source::Source;
+
+/// Cache for manifests, pages and footers, and for the batches after the newest producer snapshot.
+const CACHE: CacheLimits = CacheLimits {
+    chunk_bytes: 64 << 20,
+    meta_bytes: 64 << 20,
+};
+
+/// Number of partitions processed concurrently.
+const PARTITION_CONCURRENCY: usize = 8;
+
+/// Number of producer ids to skip, because the old cluster may have allocated ids that the bucket
+/// does not record.
+const PRODUCER_ID_GAP: i64 = 1_000_000;
+
+/// The source, destination and options of a restore.
+pub struct RestoreOptions {
+    /// The old cluster's `tier.url`.
+    pub from: String,
+    /// Directory with credential files, like the setting `tier.credentials_dir`.
+    pub credentials_dir: Option<PathBuf>,
+    /// Data directory of the new broker. It must be absent, empty, or left by an unfinished
+    /// restore.
+    pub data_dir: PathBuf,
+    /// The cluster to restore, if the bucket holds several.
+    pub cluster: Option<Uuid>,
+    /// Whether to take ownership of the old cluster's objects. The old cluster is fenced, and its
+    /// unreferenced objects are deleted later.
+    pub adopt: bool,
+    /// Whether to read every object and verify its checksums, instead of checking only its
+    /// existence and length.
+    pub checksums: bool,
+    /// Whether to only report what would be restored.
+    pub dry_run: bool,
+    /// Called with progress updates.
+    pub progress: OnProgress,
+    #[doc(hidden)]
+    pub testing: TestHooks,
+}
+
+impl RestoreOptions {
+    /// Creates the default options for restoring from a bucket into a directory.
+    pub fn new(from: &str, data_dir: PathBuf) -> RestoreOptions {
+        RestoreOptions {
+            from: from.to_owned(),
+            credentials_dir: None,
+            data_dir,
+            cluster: None,
+            adopt: false,
+            checksums: false,
+            dry_run: false,
+            progress: Arc::new(|_| {}),
+            testing: TestHooks::default(),
+        }
+    }
+}
+
+/// Test hooks: a shorter wait, and a simulated crash.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, Default)]
+pub struct TestHooks {
+    /// Overrides the ten-minute wait after writing the fence.
+    pub adopt_wait: Option<Duration>,
+    /// Stops right before this step.
+    pub stop_before: Option<Step>,
+}
+
+/// The steps of a restore, in order.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// Write the fence, if the old cluster's objects are adopted.
+    Fence,
+    /// Write the hold, if they are not adopted.
+    Hold,
+    /// Write the new cluster's first manifests.
+    Manifests,
+    /// Write the directory's identity and logs.
+    Logs,
+    /// Write the metadata.
+    Metadata,
+    /// Mark the directory as finished.
+    Finish,
+}
+
+/// Callback for the progress of a restore.
+pub type OnProgress = Arc<dyn Fn(Progress) + Send + Sync>;
+
+/// A progress update of a restore.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Progress {
+    /// Manifests are being read and objects checked. The counts are cumulative.
+    Checked {
+        partitions: usize,
+        partitions_total: usize,
+        objects: u64,
+        /// Bytes of records in the checked objects.
+        bytes: u64,
+    },
+    /// The fence is written, but the old cluster may not have seen it yet.
+    WaitingAfterFence {
+        /// Remaining wait time.
+        remaining: Duration,
+    },
+    /// The new cluster's first manifests are being written.
+    Writing {
+        partitions: usize,
+        partitions_total: usize,
+    },
+}
+
+/// Creates the data directory of a new cluster's first broker from an old cluster's objects in a
+/// bucket. Must run within a Tokio runtime.
+///
+/// # Errors
+/// If store requests fail, the bucket has nothing to restore or the cluster is ambiguous, or the
+/// directory is not empty. Objects missing from the bucket are not an error: the report lists them.
+// Boxed, so that the future is not compiled again in each calling program.
+pub fn restore(options: RestoreOptions) -> LocalBoxFuture<'static, anyhow::Result<RestoreReport>> {
+    Box::pin(restore_into(options))
+}
+
+async fn restore_into(options: RestoreOptions) -> anyhow::Result<RestoreReport> {
+    let url = store::redacted(&options.from);
+    let unfinished = match directory::inspect(&options.data_dir)? {
+        DirectoryState::Empty => None,
+        DirectoryState::Unfinished(unfinished) => {
+            unfinished.check_same(&url, &options)?;
+            Some(unfinished)
+        }
+    };
+    let credentials = options.credentials_dir.as_deref();
+    let store = open(&options.from, credentials, &options.data_dir).await?;
+    let resumed_cluster = unfinished.as_ref().map(|unfinished| unfinished.new_cluster);
+    let requested_cluster = unfinished
+        .as_ref()
+        .map_or(options.cluster, |unfinished| Some(unfinished.cluster));
+    let cluster = source::choose(&store, &url, requested_cluster, resumed_cluster).await?;
+    let new_cluster = resumed_cluster.unwrap_or_else(Uuid::new_v4);
+    let restore = Restore {
+        url,
+        old: Tier::new(store.clone(), cluster, CACHE),
+        new: Tier::new(store, new_cluster, CACHE),
+        options,
+    };
+    restore.run().await
+}
+
+/// Opens the store with the old cluster's objects, and checks access by listing one.
+async fn open(
+    from: &str,
+    credentials_dir: Option<&Path>,
+    data_dir: &Path,
+) -> anyhow::Result<Arc<dyn Store>> {
+    ensure!(
+        !matches!(from, "fs:" | "memory:"),
+        "{from} is relative to a broker's data directory: name the old broker's directory, fs:///OLD/DATA/tier"
+    );
+    if let Some(dir) = store::directory(from) {
+        // Opening would create the directory, and an empty one has nothing to restore.
+        ensure!(
+            dir.is_dir(),
+            "there is no directory {}: check --from, which is the old cluster's tier.url",
+            dir.display()
+        );
+    }
+    let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
+    let store = store::open(from, credentials_dir, data_dir, &options, &metrics)?;
+    store.list("", None, 1).await.map_err(|error| {
+        let url = store::redacted(from);
+        anyhow!("opening {url}: {}", store::with_remedy(&error))
+    })?;
+    Ok(store)
+}
+
+/// A restore whose source cluster and destination are resolved.
+struct Restore {
+    options: RestoreOptions,
+    url: String,
+    /// The old cluster's objects. Read-only, except for the fence or the hold.
+    old: Tier,
+    /// The new cluster's objects.
+    new: Tier,
+}
+
+/// The result of scanning the bucket.
+struct BucketScan {
+    source: Source,
+    partition_scans: Vec<PartitionScan>,
+    groups: RestoredGroups,
+}
+
+impl Restore {
+    async fn run(self) -> anyhow::Result<RestoreReport> {
+        let RestoreOptions { adopt, dry_run, .. } = self.options;
+        let depth = if self.options.checksums {
+            Depth::Checksum
+        } else {
+            Depth::Length
+        };
+        if dry_run {
+            let scan = self.scan_bucket(Some(depth)).await?;
+            if adopt {
+                self.check_may_adopt(&scan).await?;
+            }
+            return Ok(self.report(&scan, adopt, &[]));
+        }
+        let protected = if adopt {
+            self.fence_and_scan(depth).await?
+        } else {
+            self.hold_and_scan(depth).await?
+        };
+        let (directory, scan) = (protected.directory, protected.scan);
+        // If anything was damaged since the adoption check, do not adopt: an operator must decide.
+        let adopted = adopt && scan.first_unreadable().is_none();
+        let report = self.report(&scan, adopted, &protected.holds);
+        self.stop_if_requested(Step::Manifests)?;
+        let manifests = self.write_manifests(&scan).await?;
+        self.stop_if_requested(Step::Logs)?;
+        let heads = manifests
+            .iter()
+            .map(|manifest| (manifest.key, manifest.head()));
+        let plan = directory::Plan {
+            cluster: ClusterId(self.new.cluster()),
+            adopted: adopted.then_some(ClusterId(self.old.cluster())),
+            next_producer: scan.next_producer(),
+            groups: scan.groups.offsets,
+            image: scan.source.image,
+            heads: heads.collect(),
+            seeds: scan
+                .partition_scans
+                .into_iter()
+                .map(|partition_scan| (partition_scan.key, partition_scan.seed))
+                .collect(),
+        };
+        let stop_before = self.options.testing.stop_before;
+        tokio::task::spawn_blocking(move || directory.fill(plan, stop_before))
+            .await
+            .context("filling the data directory")??;
+        Ok(report)
+    }
+
+    fn unfinished(&self) -> UnfinishedRestore {
+        UnfinishedRestore {
+            from: self.url.clone(),
+            cluster: self.old.cluster(),
+            new_cluster: self.new.cluster(),
+            adopt: self.options.adopt,
+        }
+    }
+
+    /// Scans the bucket. Without a `depth`, reads only manifests and pages.
+    async fn scan_bucket(&self, depth: Option<Depth>) -> anyhow::Result<BucketScan> {
+        let source = Source::read(self.old.store(), self.old.cluster()).await?;
+        let partitions = source.partitions();
+        let counters = ScanProgress::new(partitions.len(), self.options.progress.clone());
+        let partition_scans = partitions.into_iter().map(|(topic, key, committed)| {
+            let counters = &counters;
+            async move {
+                partition::scan(&self.old, key, committed, depth, counters)
+                    .await
+                    .with_context(|| format!("scanning {topic}/{}", key.index))
+            }
+        });
+        let mut partition_scans: Vec<PartitionScan> = stream::iter(partition_scans)
+            .buffer_unordered(PARTITION_CONCURRENCY)
+            .try_collect()
+            .await?;
+        partition_scans.sort_by_key(|partition_scan| partition_scan.key);
+        let groups = RestoredGroups::read(&self.old, &source.image, &partition_scans).await?;
+        Ok(BucketScan {
+            source,
+            partition_scans,
+            groups,
+        })
+    }
+
+    async fn write_manifests(&self, scan: &BucketScan) -> anyhow::Result<Vec<Manifest>> {
+        let manifests = scan
+            .partition_scans
+            .iter()
+            .filter_map(|partition_scan| partition_scan.manifest.as_ref());
+        let total = manifests.clone().count();
+        let mut written = Vec::with_capacity(total);
+        let mut writes = stream::iter(manifests)
+            .map(|manifest| self.new.write_first(manifest))
+            .buffer_unordered(PARTITION_CONCURRENCY);
+        while let Some(manifest) = writes.next().await {
+            written.push(manifest.context("writing the new cluster's first manifests")?);
+            (self.options.progress)(Progress::Writing {
+                partitions: written.len(),
+                partitions_total: total,
+            });
+        }
+        Ok(written)
+    }
+
+    fn report(&self, scan: &BucketScan, adopted: bool, holds: &[Uuid]) -> RestoreReport {
+        let start = start_command(&self.options);
+        let holder = self.new.cluster().to_string();
+        let hold = |&cluster| HoldReport {
+            cluster_id: cluster,
+            release_command: release::command(&self.options, cluster, &holder),
+        };
+        RestoreReport::new(
+            &self.unfinished(),
+            self.options.dry_run,
+            adopted,
+            scan,
+            holds.iter().map(hold).collect(),
+            start,
+        )
+    }
+
+    fn stop_if_requested(&self, step: Step) -> anyhow::Result<()> {
+        stop_if_requested(self.options.testing.stop_before, step)
+    }
+}
+
+/// Simulates a crash before `step`, if a test requested one.
+fn stop_if_requested(stop_before: Option<Step>, step: Step) -> anyhow::Result<()> {
+    ensure!(
+        stop_before != Some(step),
+        "stopped before {step:?}, as a test wanted"
+    );
+    Ok(())
+}
+
+impl BucketScan {
+    /// Returns the first unreadable manifest or page, without which the set of live objects is
+    /// unknown.
+    fn first_unreadable(&self) -> Option<&str> {
+        let mut unreadable = self
+            .partition_scans
+            .iter()
+            .filter_map(|partition_scan| partition_scan.unreadable.as_deref());
+        unreadable.next()
+    }
+
+    /// Returns the clusters that wrote the objects found.
+    fn origins(&self) -> BTreeSet<Uuid> {
+        self.partition_scans
+            .iter()
+            .flat_map(|partition_scan| &partition_scan.origins)
+            .copied()
+            .collect()
+    }
+
+    /// Returns a producer id above every id of the old cluster.
+    fn next_producer(&self) -> ProducerId {
+        let snapshots = self
+            .partition_scans
+            .iter()
+            .filter_map(|partition_scan| partition_scan.seed.producers.as_deref());
+        let seen = snapshots.filter_map(highest_producer_id).max();
+        let after_seen = seen.map_or(0, |seen| seen.saturating_add(1));
+        let known = self.source.image.next_producer().0;
+        ProducerId(known.max(after_seen).saturating_add(PRODUCER_ID_GAP))
+    }
+}
+
+/// Quotes text for a shell.
+fn shell_quote(text: &str) -> String {
+    if text
+        .bytes()
+        .all(|byte| byte.is_ascii_alphanumeric() || b"/:._-=@%+,".contains(&byte))
+    {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
+    }
+}
+
+/// Returns the command that starts the restored broker with the right data directory and tier.
+fn start_command(options: &RestoreOptions) -> String {
+    let mut command = format!(
+        "headwater-broker --data-dir {} --set {}",
+        shell_quote(&options.data_dir.display().to_string()),
+        shell_quote(&format!("tier.url={}", options.from))
+    );
+    if let Some(dir) = &options.credentials_dir {
+        let setting = format!("tier.credentials_dir={}", dir.display());
+        command.push_str(&format!(" --set {}", shell_quote(&setting)));
+    }
+    command
+}
+
+/// A partition's head according to the metadata snapshot.
+type CommittedHead = Option<TierHead>;

@@ -1,0 +1,297 @@
+//! The new broker's data directory, which goes from empty, to marked as unfinished, to complete.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+use std::sync::Arc;
+
+use anyhow::{Context as _, bail, ensure};
+use headwater_core::group::GroupOffsets;
+use headwater_core::ids::{ClusterId, ProducerId, StorageId};
+use headwater_core::metadata::{Cluster, Command, Identity, Image, LocalBackend};
+use headwater_log::{
+    Disk, FileCache, Journal, JournalLimits, Log, LogEnv, LogSeed, MarkStore, OsDisk, PartitionKey,
+};
+use headwater_tier::Head;
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use super::{RestoreOptions, Step, stop_if_requested};
+use crate::group::RESTORED_OFFSETS_FILE;
+use crate::runtime::clock::boot_id;
+use crate::tier::metadata_head;
+
+/// Marker file that exists for the whole duration of a restore. No broker starts while it exists.
+const MARKER: &str = "unfinished-restore";
+const MARKER_NEW: &str = "unfinished-restore.new";
+
+/// The entries that a restore creates. A restarted restore removes and recreates them.
+const CREATED_ENTRIES: [&str; 6] = [
+    "metadata",
+    "topics",
+    "marks",
+    "identity",
+    "identity.new",
+    RESTORED_OFFSETS_FILE,
+];
+
+/// Entries allowed in an otherwise empty directory: the lock file, a temporary marker, and
+/// `lost+found` of a new file system.
+const IGNORED_ENTRIES: [&str; 3] = ["LOCK", MARKER_NEW, "lost+found"];
+
+/// Size of the file cache during seeding, which opens files one at a time.
+const OPEN_FILES_MAX: usize = 16;
+
+/// The parameters of an unfinished restore, stored in the marker file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct UnfinishedRestore {
+    /// The redacted URL of the source bucket.
+    pub(super) from: String,
+    /// The old cluster.
+    pub(super) cluster: Uuid,
+    /// The new cluster.
+    pub(super) new_cluster: Uuid,
+    /// Whether to adopt the old cluster's objects.
+    pub(super) adopt: bool,
+}
+
+/// The state of the target directory.
+#[derive(Debug)]
+pub(super) enum DirectoryState {
+    Empty,
+    Unfinished(UnfinishedRestore),
+}
+
+/// Inspects the target directory. Fails unless it is empty or holds an unfinished restore.
+pub(super) fn inspect(dir: &Path) -> anyhow::Result<DirectoryState> {
+    let dir_display = dir.display();
+    if let Some(unfinished) = read_marker(dir)? {
+        return Ok(DirectoryState::Unfinished(unfinished));
+    }
+    let entries = match fs::read_dir(dir) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(DirectoryState::Empty),
+        entries => entries.with_context(|| format!("reading the data directory {dir_display}"))?,
+    };
+    for entry in entries {
+        let name = entry
+            .with_context(|| format!("listing {dir_display}"))?
+            .file_name();
+        ensure!(
+            IGNORED_ENTRIES.iter().any(|known| name == *known),
+            "the data directory {dir_display} is not empty (it contains {}): choose another with \
+             --data-dir; a restore never overwrites a broker",
+            name.display()
+        );
+    }
+    Ok(DirectoryState::Empty)
+}
+
+/// Fails if the directory holds an unfinished restore. Called at broker startup.
+pub(crate) fn check_finished(dir: &Path) -> anyhow::Result<()> {
+    match read_marker(dir)? {
+        None => Ok(()),
+        Some(unfinished) => bail!(
+            "a restore into the data directory {} was not finished; run it again: {}; or remove \
+             the directory and start over",
+            dir.display(),
+            unfinished.command(dir)
+        ),
+    }
+}
+
+fn read_marker(dir: &Path) -> anyhow::Result<Option<UnfinishedRestore>> {
+    let path = dir.join(MARKER);
+    let text = match fs::read(&path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        text => text.with_context(|| format!("reading {}", path.display()))?,
+    };
+    serde_json::from_slice(&text).with_context(|| {
+        format!(
+            "{} marks an unfinished restore, but cannot be read: remove the directory and start \
+             over",
+            path.display()
+        )
+    }).map(Some)
+}
+
+impl UnfinishedRestore {
+    /// Fails unless the new invocation requests the same restore.
+    pub(super) fn check_same(&self, url: &str, options: &RestoreOptions) -> anyhow::Result<()> {
+        let same = self.from == url
+            && self.adopt == options.adopt
+            && options
+                .cluster
+                .is_none_or(|requested_cluster| requested_cluster == self.cluster);
+        ensure!(
+            same,
+            "the data directory {} holds an unfinished restore; finish it: {}; or remove the directory and start over",
+            options.data_dir.display(),
+            self.command(&options.data_dir)
+        );
+        Ok(())
+    }
+
+    fn command(&self, dir: &Path) -> String {
+        let UnfinishedRestore {
+            from,
+            cluster,
+            adopt,
+            ..
+        } = self;
+        let adopt = if *adopt { " --adopt" } else { "" };
+        let dir = dir.display();
+        format!("headwater restore --from '{from}' --data-dir '{dir}' --cluster {cluster}{adopt}")
+    }
+}
+
+/// The contents to write to the directory.
+pub(super) struct Plan {
+    /// The new cluster.
+    pub(super) cluster: ClusterId,
+    /// The old cluster, if its objects are adopted.
+    pub(super) adopted: Option<ClusterId>,
+    /// Producer ids below this are never allocated.
+    pub(super) next_producer: ProducerId,
+    /// The committed offsets of consumer groups.
+    pub(super) groups: Vec<GroupOffsets>,
+    /// The old cluster's image.
+    pub(super) image: Image,
+    /// Heads under the new cluster's prefix.
+    pub(super) heads: Vec<(PartitionKey, Head)>,
+    /// The initial state of each partition's log.
+    pub(super) seeds: Vec<(PartitionKey, LogSeed)>,
+}
+
+/// A locked directory that is marked as unfinished.
+pub(super) struct Directory {
+    disk: Arc<dyn Disk>,
+}
+
+/// Durably marks the directory as unfinished, and removes the leftovers of an earlier attempt.
+pub(super) fn begin(dir: &Path, unfinished: &UnfinishedRestore) -> anyhow::Result<Directory> {
+    let dir_display = dir.display();
+    let disk =
+        OsDisk::open(dir).with_context(|| format!("opening the data directory {dir_display}"))?;
+    // Check again under the lock: another process may have started using the directory.
+    inspect(dir)?;
+    write_marker(&disk, unfinished)
+        .with_context(|| format!("writing {MARKER} in {dir_display}"))?;
+    for name in CREATED_ENTRIES {
+        remove(&dir.join(name)).with_context(|| format!("removing {name} in {dir_display}"))?;
+    }
+    Ok(Directory {
+        disk: Arc::new(disk),
+    })
+}
+
+fn write_marker(disk: &OsDisk, unfinished: &UnfinishedRestore) -> anyhow::Result<()> {
+    let text = serde_json::to_vec_pretty(unfinished)?;
+    let file = disk.open(Path::new(MARKER_NEW), true)?;
+    file.truncate(0)?;
+    file.write_at(&[&text], 0)?;
+    file.sync()?;
+    disk.rename(Path::new(MARKER_NEW), Path::new(MARKER))?;
+    Ok(disk.sync_dir(Path::new(""))?)
+}
+
+fn remove(path: &Path) -> io::Result<()> {
+    let removed = match fs::symlink_metadata(path) {
+        Ok(metadata) if metadata.is_dir() => fs::remove_dir_all(path),
+        Ok(_) => fs::remove_file(path),
+        Err(error) => Err(error),
+    };
+    match removed {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        removed => removed,
+    }
+}
+
+impl Directory {
+    /// Fills the directory, metadata last, and removes the marker. Blocking.
+    pub(super) fn fill(self, plan: Plan, stop_before: Option<Step>) -> anyhow::Result<()> {
+        let disk = self.disk;
+        let mut identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())?;
+        identity.bind_cluster(plan.cluster)?;
+        // One shard is enough: the broker redistributes the marks to its own shards.
+        let marks = Arc::new(MarkStore::open(disk.clone(), 1)?);
+        // The journal stays unused: everything is synced directly.
+        let (journal, _) = Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 0)?;
+        let env = LogEnv {
+            disk: disk.clone(),
+            marks,
+            journal: Arc::new(journal),
+            files: Arc::new(FileCache::new(OPEN_FILES_MAX)),
+        };
+        for (key, seed) in &plan.seeds {
+            Log::seed(&env, *key, seed)?;
+        }
+        stop_if_requested(stop_before, Step::Metadata)?;
+        let cluster = Cluster {
+            id: plan.cluster,
+            first_storage: identity.storage(),
+        };
+        let mut image = Image::restored(plan.image, cluster, plan.next_producer);
+        for (key, head) in plan.heads {
+            ensure!(
+                image.set_tier_head(key, metadata_head(head)),
+                "the newest manifest of {key:?} is not a valid head: {head:?}"
+            );
+        }
+        if let Some(cluster) = plan.adopted {
+            image.apply(&Command::AdoptTier { cluster })?;
+        }
+        drop(LocalBackend::create_with(disk.clone(), image)?);
+        if !plan.groups.is_empty() {
+            let file = disk.open(Path::new(RESTORED_OFFSETS_FILE), true)?;
+            file.write_at(&[&GroupOffsets::encode(&plan.groups)], 0)?;
+            file.sync()?;
+        }
+        stop_if_requested(stop_before, Step::Finish)?;
+        disk.remove_file(Path::new(MARKER))?;
+        Ok(disk.sync_dir(Path::new(""))?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_empty_directory_is_accepted() {
+        let dir = tempfile::tempdir().unwrap();
+        let absent = dir.path().join("absent");
+        assert!(matches!(inspect(&absent), Ok(DirectoryState::Empty)));
+        fs::write(dir.path().join("LOCK"), "").unwrap();
+        fs::create_dir(dir.path().join("lost+found")).unwrap();
+        assert!(matches!(inspect(dir.path()), Ok(DirectoryState::Empty)));
+        fs::write(dir.path().join("note.txt"), "").unwrap();
+        let error = inspect(dir.path()).unwrap_err().to_string();
+        assert!(error.contains("it contains note.txt"), "{error}");
+    }
+
+    #[test]
+    fn an_unfinished_restore_reports_how_to_resume() {
+        let dir = tempfile::tempdir().unwrap();
+        let unfinished = UnfinishedRestore {
+            from: "s3://b/p".to_owned(),
+            cluster: Uuid::from_u128(1),
+            new_cluster: Uuid::from_u128(2),
+            adopt: true,
+        };
+        check_finished(dir.path()).unwrap();
+        drop(begin(dir.path(), &unfinished).unwrap());
+        let error = check_finished(dir.path()).unwrap_err().to_string();
+        assert!(
+            error.contains("headwater restore --from 's3://b/p'"),
+            "{error}"
+        );
+        assert!(error.contains("--adopt"), "{error}");
+        match inspect(dir.path()) {
+            Ok(DirectoryState::Unfinished(found)) => assert_eq!(found, unfinished),
+            found => panic!("{found:?}"),
+        }
+        fs::write(dir.path().join(MARKER), "{").unwrap();
+        let error = check_finished(dir.path()).unwrap_err().to_string();
+        assert!(error.contains("remove the directory"), "{error}");
+    }
+}

@@ -1,0 +1,297 @@
+//! Reads a cluster's metadata from a bucket: its newest snapshot, and any newer topic objects.
+
+use crate::runtime::clock::format_timestamp;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use anyhow::{Context as _, bail, ensure};
+use headwater_core::ids::{ClusterId, TopicId};
+use headwater_core::metadata::{Image, Topic};
+use headwater_log::PartitionKey;
+use headwater_tier::bucket::{self, Newest, Snapshot};
+use headwater_tier::{Store, Tier, keys};
+use uuid::Uuid;
+
+use super::{CACHE, CommittedHead, UnreadableObject, VanishedTopic};
+
+/// A cluster's metadata as stored in its bucket.
+pub(super) struct Source {
+    /// The old cluster's image, including its heads: the newest snapshot merged with newer topic
+    /// objects.
+    pub(super) image: Image,
+    /// Revision of the snapshot used, and its modification time in milliseconds since the Unix
+    /// epoch.
+    pub(super) snapshot: Option<(u64, Option<i64>)>,
+    /// Names of the topics that were created or changed after the snapshot.
+    pub(super) newer: BTreeMap<TopicId, String>,
+    /// Topics in the snapshot that have since been deleted.
+    pub(super) vanished: Vec<VanishedTopic>,
+    /// Unreadable objects for which an older version was used.
+    pub(super) unreadable: Vec<UnreadableObject>,
+}
+
+/// Selects the cluster to restore. `requested_cluster` is the user's choice. `resumed_cluster` is
+/// the new cluster of an unfinished restore, whose own fence is ignored.
+pub(super) async fn choose(
+    store: &Arc<dyn Store>,
+    url: &str,
+    requested_cluster: Option<Uuid>,
+    resumed_cluster: Option<Uuid>,
+) -> anyhow::Result<Uuid> {
+    let clusters = bucket::clusters(&**store)
+        .await
+        .with_context(|| format!("listing {url}"))?;
+    ensure!(
+        !clusters.is_empty(),
+        "there is no cluster in {url}: check --from, which is the old cluster's tier.url with its prefix"
+    );
+    let mut clusters_in_bucket = Vec::new();
+    for cluster in clusters {
+        if requested_cluster.is_none_or(|requested_cluster| requested_cluster == cluster) {
+            clusters_in_bucket.push(Candidate::read(store, cluster).await?);
+        }
+    }
+    if let Some(requested_cluster) = requested_cluster {
+        let Some(clusters_in_bucket) = clusters_in_bucket.first() else {
+            bail!(
+                "there is no cluster {requested_cluster} in {url}; omit --cluster to list the clusters"
+            );
+        };
+        if let Some(by) = clusters_in_bucket.fenced_by.as_ref().filter(|by| {
+            Some(*by)
+                != resumed_cluster
+                    .map(|resumed_cluster| resumed_cluster.to_string())
+                    .as_ref()
+        }) {
+            bail!("cluster {requested_cluster} was adopted by cluster {by}: restore that one");
+        }
+        ensure!(
+            clusters_in_bucket.is_restorable(),
+            "cluster {requested_cluster} has no metadata snapshot and no topic in {url}: there is nothing to restore"
+        );
+        return Ok(requested_cluster);
+    }
+    let mut candidates = clusters_in_bucket.iter().filter(|clusters_in_bucket| {
+        clusters_in_bucket.is_restorable() && clusters_in_bucket.fenced_by.is_none()
+    });
+    match (candidates.next(), candidates.next()) {
+        (Some(one), None) => Ok(one.cluster),
+        (None, _) => bail!(
+            "nothing in {url} can be restored:\n{}",
+            list(&clusters_in_bucket)
+        ),
+        (Some(_), Some(_)) => bail!(
+            "there are several clusters in {url}; choose one with --cluster:\n{}",
+            list(&clusters_in_bucket)
+        ),
+    }
+}
+
+/// A cluster in a bucket.
+struct Candidate {
+    cluster: Uuid,
+    fenced_by: Option<String>,
+    source: Option<Source>,
+}
+
+impl Candidate {
+    async fn read(store: &Arc<dyn Store>, cluster: Uuid) -> anyhow::Result<Candidate> {
+        let tier = Tier::new(store.clone(), cluster, CACHE);
+        let fenced_by = tier.fenced_by(cluster).await;
+        Ok(Candidate {
+            cluster,
+            fenced_by: fenced_by
+                .with_context(|| format!("checking for a fence on cluster {cluster}"))?,
+            source: Source::find(&**store, cluster).await?,
+        })
+    }
+
+    fn is_restorable(&self) -> bool {
+        self.source.is_some()
+    }
+}
+
+/// Formats one line per cluster.
+fn list(candidates: &[Candidate]) -> String {
+    let line = |candidates: &Candidate| {
+        let Candidate {
+            cluster,
+            fenced_by,
+            source,
+        } = candidates;
+        let adopted = fenced_by
+            .as_ref()
+            .map_or_else(String::new, |by| format!(", adopted by {by}"));
+        match source {
+            None => format!("  {cluster}: no snapshot, no topics{adopted}"),
+            Some(source) => {
+                let topics = source.image.topics().count();
+                let snapshot = match source.snapshot {
+                    None => "no snapshot".to_owned(),
+                    Some((revision, None)) => format!("newest snapshot at revision {revision}"),
+                    Some((revision, Some(ms))) => {
+                        format!(
+                            "newest snapshot {} at revision {revision}",
+                            format_timestamp(ms)
+                        )
+                    }
+                };
+                format!("  {cluster}: {topics} topics, {snapshot}{adopted}")
+            }
+        }
+    };
+    candidates.iter().map(line).collect::<Vec<_>>().join("\n")
+}
+
+impl Source {
+    /// Reads a cluster's metadata, and fails if there is none.
+    pub(super) async fn read(store: &dyn Store, cluster: Uuid) -> anyhow::Result<Source> {
+        Source::find(store, cluster).await?.with_context(|| {
+            format!("cluster {cluster} no longer has a metadata snapshot or a topic")
+        })
+    }
+
+    /// Returns `None` if there is neither a readable snapshot nor a readable topic object.
+    async fn find(store: &dyn Store, cluster: Uuid) -> anyhow::Result<Option<Source>> {
+        let context = || format!("reading the metadata of cluster {cluster}");
+        let mut unread = Vec::new();
+        let mut record_unreadable = |skipped: Vec<(String, String)>| {
+            let object = |(object, reason)| UnreadableObject {
+                object,
+                why: reason,
+            };
+            unread.extend(skipped.into_iter().map(object));
+        };
+        let Newest { found, skipped } = bucket::newest_snapshot(store, cluster)
+            .await
+            .with_context(context)?;
+        record_unreadable(skipped);
+        let mut topic_images: Vec<(Uuid, Option<Image>)> = Vec::new();
+        for (topic, newest) in bucket::topics(store, cluster).await.with_context(context)? {
+            record_unreadable(newest.skipped);
+            let image = newest
+                .found
+                .map(|snapshot| decode(&snapshot, cluster))
+                .transpose()?;
+            topic_images.push((topic, image));
+        }
+        let (image, snapshot) = match found {
+            Some(snapshot) => {
+                let stat = store
+                    .stat(&keys::snapshot(cluster, snapshot.revision))
+                    .await;
+                let written_ms = stat.ok().and_then(|meta| meta.modified_ms);
+                let image = decode(&snapshot, cluster)?;
+                (image, Some((snapshot.revision, written_ms)))
+            }
+            None => {
+                // Without a snapshot, the newest topic object has the most recent cluster-wide
+                // state.
+                let images = topic_images.iter().filter_map(|(_, image)| image.as_ref());
+                let Some(newest) = images.max_by_key(|image| image.revision()) else {
+                    return Ok(None);
+                };
+                (newest.clone(), None)
+            }
+        };
+        let mut source = Source {
+            image,
+            snapshot,
+            newer: BTreeMap::new(),
+            vanished: Vec::new(),
+            unreadable: unread,
+        };
+        source.merge_newer_topics(&topic_images);
+        Ok(Some(source))
+    }
+
+    /// Merges in the topic objects that are newer than the snapshot.
+    fn merge_newer_topics(&mut self, topic_images: &[(Uuid, Option<Image>)]) {
+        let revision = self.snapshot.map(|(revision, _)| revision);
+        let mut newer: Vec<&Topic> = Vec::new();
+        for (id, image) in topic_images {
+            let topic = image
+                .as_ref()
+                .and_then(|image| image.topic_by_id(TopicId(*id)));
+            // Skip topics at or below the snapshot's revision: the snapshot has them, or knows that
+            // they were deleted.
+            newer.extend(topic.filter(|topic| {
+                revision.is_none_or(|snapshot_head| topic.revision.0 > snapshot_head)
+            }));
+        }
+        // If two topics had the same name, the later one wins.
+        newer.sort_by_key(|topic| topic.revision);
+        for topic in newer {
+            let head_of = |index: usize| {
+                let partition = self.image.topic_by_id(topic.id)?.partitions.get(index)?;
+                partition.tier
+            };
+            let mut topic = topic.clone();
+            for (index, partition) in topic.partitions.iter_mut().enumerate() {
+                let snapshot_head = head_of(index);
+                // The snapshot may have a newer head, because a head commit does not change the
+                // topic's revision.
+                if partition.tier.map(|head| head.number) < snapshot_head.map(|head| head.number) {
+                    partition.tier = snapshot_head;
+                }
+            }
+            if let Some(replaced_id) = self.image.import_topic(&topic) {
+                self.newer.remove(&replaced_id);
+                self.vanished.push(VanishedTopic {
+                    topic: topic.name.to_string(),
+                    topic_id: replaced_id.0,
+                    why: "another topic of this name is newer",
+                });
+            }
+            self.newer.insert(topic.id, topic.name.to_string());
+        }
+        // A topic's object is written before any snapshot that contains the topic, and is the last
+        // to be deleted. A missing object thus means a deleted topic.
+        let deleted: Vec<_> = self
+            .image
+            .topics()
+            .filter(|topic| !topic_images.iter().any(|(id, _)| *id == topic.id.0))
+            .map(|topic| (topic.id, topic.name.to_string()))
+            .collect();
+        for (id, name) in deleted {
+            self.image.remove_topic(id);
+            self.vanished.push(VanishedTopic {
+                topic: name,
+                topic_id: id.0,
+                why: "it was deleted after the snapshot",
+            });
+        }
+    }
+
+    /// Returns every partition with its topic's name and its last known head.
+    pub(super) fn partitions(&self) -> Vec<(String, PartitionKey, CommittedHead)> {
+        self.image
+            .topics()
+            .flat_map(|topic| {
+                topic.partitions.iter().zip(0..).map(|(partition, index)| {
+                    let key = PartitionKey {
+                        topic: topic.id.0,
+                        index,
+                    };
+                    (topic.name.to_string(), key, partition.tier)
+                })
+            })
+            .collect()
+    }
+}
+
+fn decode(snapshot: &Snapshot, cluster: Uuid) -> anyhow::Result<Image> {
+    let image = Image::decode(&snapshot.image).with_context(|| {
+        format!(
+            "the metadata of cluster {cluster} at revision {} cannot be read; if a newer release wrote it, restore with \
+             that one",
+            snapshot.revision
+        )
+    })?;
+    let cluster_id = image.cluster().map(|formed| formed.id);
+    ensure!(
+        cluster_id == Some(ClusterId(cluster)),
+        "the metadata stored for cluster {cluster} belongs to another cluster"
+    );
+    Ok(image)
+}

@@ -1,0 +1,53 @@
+//! Starts a broker from its settings, in stages, and shuts it down cleanly.
+
+mod data;
+mod defaults;
+mod directory;
+mod findings;
+mod form;
+mod join;
+mod listen;
+mod maintenance;
+mod monitor;
+mod registration;
+mod replicas;
+mod restored_groups;
+mod retirement;
+mod running;
+mod serve;
+mod stages;
+mod unfence;
+
+use futures::future::BoxFuture;
+
+pub use self::running::Running;
+use self::stages::Listening;
+use crate::config::Settings;
+use crate::runtime::auth::{AllowAll, Authorizer};
+
+/// Opens the data directory, recovers every partition, and starts serving.
+///
+/// A directory that belongs to no cluster forms one if the settings say so. Otherwise, if there is
+/// an internal listener, this waits for a request that names the cluster.
+///
+/// # Errors
+/// When the data directory is in use, damaged, or unformed with no means to form or join a cluster,
+/// or when an address cannot be bound.
+pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<Running>> {
+    start_with_authorizer(settings, Box::new(AllowAll))
+}
+
+/// Like [`start`], with a custom authoriser.
+// Boxed, or the whole startup future would be compiled again in each program that calls it.
+pub fn start_with_authorizer(
+    settings: Settings,
+    authorizer: Box<dyn Authorizer>,
+) -> BoxFuture<'static, anyhow::Result<Running>> {
+    Box::pin(async {
+        let listening = Listening::bind(settings)?;
+        let identified = listening.identify().await?;
+        let formed = identified.form().await?;
+        let opened = formed.open().await?;
+        opened.serve(authorizer).await
+    })
+}

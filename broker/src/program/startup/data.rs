@@ -1,0 +1,350 @@
+//! Opens a data directory and everything that depends on it.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::HashSet;
+use std::io;
+use std::sync::Arc;
+use std::time::Instant;
+
+use anyhow::Context as _;
+use headwater_core::ids::{BrokerId, IncarnationId, TopicId};
+use headwater_core::metadata::{Command, Identity, Image, TIER_LEVEL};
+use headwater_log::{
+    Disk, DiskGuard, FileCache, Journal, JournalLimits, JournalReport, LogEnv, MarkStore,
+    TopicDisposition, Trash, is_full, quarantined,
+};
+use rustix::process::{Resource, getrlimit, setrlimit};
+use uuid::Uuid;
+
+use super::directory::Directory;
+use super::form::{Metadata, Network};
+use super::registration::ClusterMembership;
+use super::{defaults, findings, form};
+use crate::config::Settings;
+use crate::facade::BrokerIdentity;
+use crate::metadata::{InitialBackend, MetadataHandle, Reconciler};
+use crate::peer::ImageSource;
+use crate::runtime::clock::Clock;
+use crate::runtime::findings::{Finding, FindingReason, Findings};
+use crate::runtime::limits::{
+    JOURNAL_BLOCK_BYTES_MIN, JOURNAL_DISK_DIVISOR, JOURNAL_FILES_MAX, JOURNAL_FILES_MIN,
+};
+use crate::runtime::metrics::Metrics;
+use crate::storage::data_dir::Storage;
+use crate::storage::partition::registry::Registry;
+use crate::storage::partition::shard;
+use crate::storage::partition::syncer::ShardEnv;
+use crate::storage::replication::{Fetches, InSyncProposals};
+use crate::storage::session::Session;
+
+/// The components of an opened data directory.
+pub(super) struct OpenData {
+    pub(super) identity: Identity,
+    pub(super) ids: BrokerIdentity,
+    pub(super) clock: Clock,
+    pub(super) session: Session,
+    pub(super) storage: Arc<Storage>,
+    pub(super) registry: Arc<Registry>,
+    pub(super) metadata: MetadataHandle,
+    pub(super) replication: Replication,
+    pub(super) findings: Findings,
+    pub(super) disk: Arc<dyn Disk>,
+}
+
+impl OpenData {
+    pub(super) fn images(&self) -> ImageSource {
+        let metadata = self.metadata.clone();
+        Arc::new(move || metadata.image())
+    }
+}
+
+/// The queues of local replicas' requests to other brokers and to the metadata.
+#[derive(Default)]
+pub(super) struct Replication {
+    pub(super) fetches: Arc<Fetches>,
+    pub(super) in_sync: Arc<InSyncProposals>,
+}
+
+/// Raises the file descriptor limit to the system's maximum, and returns it.
+fn raise_descriptor_limit() -> usize {
+    let mut limit = getrlimit(Resource::Nofile);
+    if limit.current != limit.maximum {
+        limit.current = limit.maximum;
+        if let Err(error) = setrlimit(Resource::Nofile, limit) {
+            tracing::warn!(%error, "cannot raise the limit of open files");
+        }
+    }
+    let current = getrlimit(Resource::Nofile).current;
+    current.map_or(usize::MAX, |current| {
+        usize::try_from(current).unwrap_or(usize::MAX)
+    })
+}
+
+/// Opens the journals, which replays them into the logs. Uses the disk guard's reserve if the disk
+/// is full.
+fn open_journal(
+    settings: &Settings,
+    disk: &Arc<dyn Disk>,
+    marks: &MarkStore,
+    guard: &mut DiskGuard,
+    findings: &Findings,
+    (image, own_id): (&Image, BrokerId),
+) -> anyhow::Result<Arc<Journal>> {
+    let shards = settings.storage.shards;
+    let share = disk.space()?.total_bytes / JOURNAL_DISK_DIVISOR / shards as u64;
+    let block_bytes = share.clamp(
+        JOURNAL_BLOCK_BYTES_MIN,
+        settings.storage.journal_block_bytes_max,
+    );
+    let limits = JournalLimits {
+        block_bytes,
+        // Use only part of the limit: connections and readers need descriptors too.
+        files_max: (raise_descriptor_limit() / 4 / shards)
+            .clamp(JOURNAL_FILES_MIN, JOURNAL_FILES_MAX),
+    };
+    let open = || Journal::open(disk.clone(), marks, shards, limits, rand::random());
+    let (journal, report) = match open() {
+        Err(error) if error.is_full() => {
+            guard.release_reserve()?;
+            open()?
+        }
+        opened => opened?,
+    };
+    let JournalReport {
+        frames,
+        bytes,
+        frames_lost,
+    } = report;
+    if 0 < frames {
+        tracing::info!(frames, bytes, "replayed the journal into the logs");
+    }
+    if 0 < frames_lost {
+        findings.add(Finding::new(
+            FindingReason::JournalDamaged,
+            settings.data_dir.display().to_string(),
+            format!(
+                "{frames_lost} of {} frames of the journal cannot be read; acknowledged records \
+                 that only they held are lost, and where they were the last of a partition their \
+                 offsets are reused",
+                frames + frames_lost
+            ),
+        ).in_cluster(image, own_id, "frames of the journal cannot be read"));
+    }
+    Ok(Arc::new(journal))
+}
+
+/// Opens everything in a directory that belongs to a cluster.
+pub(super) fn open(
+    settings: &Arc<Settings>,
+    metrics: &Metrics,
+    directory: Directory,
+    cluster_membership: ClusterMembership,
+    network: Network,
+    tier: Option<bool>,
+) -> anyhow::Result<OpenData> {
+    open_all(
+        settings,
+        metrics,
+        directory,
+        cluster_membership,
+        network,
+        tier,
+    )
+    .map_err(|error| {
+        let mut causes = error.chain().filter_map(|cause| cause.downcast_ref());
+        if causes.any(is_full) {
+            error.context(format!(
+                "the disk of the data directory {} is full, and startup must write to it: grow \
+                 the volume, or remove unrelated files, and start again; nothing is lost",
+                settings.data_dir.display()
+            ))
+        } else {
+            error
+        }
+    })
+}
+
+fn open_all(
+    settings: &Arc<Settings>,
+    metrics: &Metrics,
+    directory: Directory,
+    cluster_membership: ClusterMembership,
+    network: Network,
+    tier: Option<bool>,
+) -> anyhow::Result<OpenData> {
+    let findings = Findings::default();
+    let data_dir = settings.data_dir.display();
+    let Directory {
+        disk, mut identity, ..
+    } = directory;
+    let space = disk
+        .space()
+        .with_context(|| format!("measuring the disk of {data_dir}"))?;
+    let guard_limits = settings.disk_guard.limits(space.total_bytes);
+    let mut guard = DiskGuard::open(disk.clone(), guard_limits)?;
+    guard.release_reserve_if_low()?;
+    identity.check_journal()?;
+    let last_run = identity.startup_state().clone();
+    let clock = Clock::start(last_run.last_wall_ms);
+    let session = Session::never_expiring();
+    let incarnation = IncarnationId(Uuid::new_v4());
+    let cluster_id = cluster_membership.cluster;
+    let (mut metadata, registration) = form::open(
+        settings,
+        &mut identity,
+        cluster_membership,
+        &network,
+        &disk,
+        (&clock, &session, &findings),
+        incarnation,
+    )
+    .with_context(|| format!("in the data directory {data_dir}"))?;
+    let broker_id = form::register(
+        settings,
+        &mut identity,
+        &mut metadata,
+        incarnation,
+        registration.clone(),
+        &findings,
+    )?;
+    if tier.is_some() {
+        // The tier needs a higher feature level than clusters of the first release have.
+        let level = TIER_LEVEL;
+        metadata.propose(Command::RaiseFeatureLevel { level })?;
+    }
+    defaults::set_if_single_broker(settings, &mut metadata)?;
+    let image = metadata.image();
+    findings::add_findings(
+        &findings,
+        &last_run,
+        &metadata.report(),
+        &settings.node_name,
+    );
+    findings::add_loss_finding(&findings, &last_run, &image, settings);
+
+    let marks = Arc::new(MarkStore::open(disk.clone(), settings.storage.shards)?);
+    if marks.is_missing() {
+        findings.add(Finding::new(
+            FindingReason::SyncMarksMissing,
+            data_dir.to_string(),
+            "the `marks` directory was missing; every log is treated as synced to its end, and \
+             lost records at the end cannot be detected",
+        ));
+    }
+    let files = Arc::new(FileCache::new(settings.storage.open_files_max));
+    let journal = open_journal(
+        settings,
+        &disk,
+        &marks,
+        &mut guard,
+        &findings,
+        (&image, broker_id),
+    )?;
+    let log = LogEnv {
+        disk: disk.clone(),
+        marks: marks.clone(),
+        journal,
+        files,
+    };
+    let storage = Storage::new(log.clone(), guard, guard_limits);
+    storage.check_space()?;
+    let disposition = |topic| match TopicId(topic) {
+        topic if image.topic_by_id(topic).is_some() => TopicDisposition::Keep,
+        topic if image.deleted_topics().any(|(id, _)| id == topic) => TopicDisposition::Delete,
+        _ => TopicDisposition::Unknown,
+    };
+    let (mut trash, _) = Trash::open(log.clone(), disposition)?;
+    let unconfirmed = image
+        .deleted_topics()
+        .filter(|(_, marker)| marker.brokers.contains(&broker_id));
+    trash.await_confirmation(unconfirmed.map(|(id, _)| id.0));
+    for name in quarantined(&*disk)? {
+        let remedy =
+            format!("inspect quarantine/{name} in the data directory; the broker never deletes it");
+        let message = "a topic directory that is not in the metadata was moved to quarantine";
+        let quarantined = Finding::new(FindingReason::Quarantined, name, message);
+        findings.add(quarantined.with_remedy(remedy));
+    }
+    let replication = Replication::default();
+    let env = Arc::new(ShardEnv {
+        log,
+        storage: storage.clone(),
+        metrics: metrics.clone(),
+        clock: clock.clone(),
+        retention_interval: settings.storage.retention_check_interval,
+        fetches: replication.fetches.clone(),
+        in_sync: replication.in_sync.clone(),
+        session: session.clone(),
+    });
+    let shards = (0..settings.storage.shards)
+        .map(|index| shard::start(index, env.clone()))
+        .collect::<io::Result<Vec<_>>>()?;
+    for mailbox in &shards {
+        shard::notify_on_failure(&storage, mailbox.clone());
+    }
+    let registry = Arc::new(Registry::new(shards, marks.clone()));
+    let mut reconciler = Reconciler {
+        own_id: broker_id,
+        tier,
+        defaults: settings.topics.effective(),
+        background_sync_ms: settings.storage.background_sync_interval.as_millis() as u64,
+        registry: registry.clone(),
+        trash,
+        findings: findings.clone(),
+        metrics: metrics.clone(),
+        image: Arc::default(),
+        unopened: HashSet::new(),
+        removed: HashSet::new(),
+    };
+    let started = Instant::now();
+    reconciler.reconcile(image, last_run.clean);
+    reconciler.open_removed(last_run.clean)?;
+    // Keep the marks unsettled for a partition that could not be opened: it must still learn that
+    // its mark may be lost.
+    if reconciler.unopened.is_empty() {
+        marks.clear_unreadable()?;
+    }
+    // The previous run's state may be cleared only now that it has been acted on.
+    identity.confirm(incarnation, broker_id)?;
+    let (partitions, elapsed_ms) = (registry.count(), started.elapsed().as_millis() as u64);
+    tracing::info!(
+        partitions,
+        elapsed_ms,
+        clean = last_run.clean,
+        "the log is open"
+    );
+    let (metadata, starter) = match metadata {
+        Metadata::Quorum(metadata, starter, _) => (metadata, starter),
+        Metadata::Local(local_backend) => {
+            let membership = network.membership(&registration, &disk);
+            let initial = InitialBackend::Local(local_backend);
+            MetadataHandle::start(
+                initial,
+                membership,
+                broker_id,
+                clock.clone(),
+                session.clone(),
+            )?
+        }
+    };
+    starter.start(reconciler, storage.clone())?;
+    network.metadata.send_replace(Some(metadata.clone()));
+    let ids = BrokerIdentity {
+        cluster_id,
+        broker_id,
+    };
+    Ok(OpenData {
+        identity,
+        ids,
+        clock,
+        session,
+        storage,
+        registry,
+        metadata,
+        replication,
+        findings,
+        disk,
+    })
+}

@@ -1,0 +1,68 @@
+//! Locks the data directory and reads its identity.
+
+use std::io;
+use std::sync::Arc;
+
+use anyhow::Context as _;
+use headwater_core::ids::StorageId;
+use headwater_core::metadata::{Format, Identity, MetadataError};
+use headwater_log::{Disk, OsDisk};
+use uuid::Uuid;
+
+use crate::config::Settings;
+use crate::runtime::clock::boot_id;
+
+/// The locked data directory and its identity.
+pub(super) struct Directory {
+    pub(super) disk: Arc<dyn Disk>,
+    pub(super) identity: Identity,
+    /// Whether it contains only its own UUID.
+    pub(super) empty: bool,
+}
+
+impl Directory {
+    /// Changes the identity on a blocking thread.
+    pub(super) async fn change(
+        mut self,
+        change: impl FnOnce(&mut Identity) -> Result<(), MetadataError> + Send + 'static,
+    ) -> anyhow::Result<Directory> {
+        let changed =
+            tokio::task::spawn_blocking(move || change(&mut self.identity).map(|()| self));
+        Ok(changed.await.context("writing the identity")??)
+    }
+
+    /// Whether a process exited after a cluster admitted it but before it stored its id. A broker
+    /// that forms a cluster creates its own metadata before its first incarnation.
+    pub(super) fn has_unfinished_join(&self) -> bool {
+        let identity = &self.identity;
+        identity.cluster().is_some()
+            && identity.broker().is_none()
+            && !identity.incarnations().is_empty()
+            && Format::detect(&*self.disk).is_none_or(|format| format == Format::Quorum)
+    }
+}
+
+/// Locks the data directory and reads its identity. An empty directory gets a new one.
+pub(super) fn identify(settings: &Settings) -> anyhow::Result<Directory> {
+    let data_dir = settings.data_dir.display();
+    let disk = OsDisk::open(&settings.data_dir)
+        .with_context(|| format!("cannot open the data directory {data_dir}"))?;
+    crate::program::restore::check_finished(&settings.data_dir)?;
+    let disk: Arc<dyn Disk> = Arc::new(disk);
+    let identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())
+        .with_context(|| format!("in the data directory {data_dir}"))?;
+    let empty = identity
+        .is_blank()
+        .with_context(|| format!("in the data directory {data_dir}"))?;
+    Ok(Directory {
+        disk,
+        identity,
+        empty,
+    })
+}
+
+/// Whether the data directory could not be locked because another broker holds it.
+pub(super) fn is_in_use(error: &anyhow::Error) -> bool {
+    let cause = error.root_cause().downcast_ref::<io::Error>();
+    cause.is_some_and(|cause| cause.kind() == io::ErrorKind::ResourceBusy)
+}

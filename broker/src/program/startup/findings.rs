@@ -1,0 +1,75 @@
+//! Findings raised when the data directory is opened.
+
+use headwater_core::metadata::{Durability, Image, MetadataReport, StartupState, Topic};
+
+use crate::config::Settings;
+use crate::runtime::findings::{Finding, FindingReason, Findings};
+
+pub(super) fn add_findings(
+    findings: &Findings,
+    last_run: &StartupState,
+    report: &MetadataReport,
+    node_name: &str,
+) {
+    if let Some(reason) = &last_run.poisoned {
+        findings.add(Finding::new(
+            FindingReason::WasPoisoned,
+            node_name,
+            format!(
+                "an fsync failed in an earlier run ({reason}); the log was read again from the \
+                 disk"
+            ),
+        ));
+    }
+    if report.truncated_nonzero_bytes > 0 || report.mark_slot_lost {
+        let MetadataReport {
+            truncated_bytes: truncated,
+            mark_slot_lost,
+            ..
+        } = report;
+        findings.add(Finding::new(
+            FindingReason::MetadataRecovered,
+            node_name,
+            format!(
+                "{truncated} bytes of unacknowledged metadata were truncated; sync mark slot \
+                 lost: {mark_slot_lost}"
+            ),
+        ));
+    }
+}
+
+/// After an unclean host shutdown, durability `replicated` may have lost acknowledged but unsynced
+/// records that no other broker has. That is its trade-off, but the loss is never silent.
+pub(super) fn add_loss_finding(
+    findings: &Findings,
+    last_run: &StartupState,
+    image: &Image,
+    settings: &Settings,
+) {
+    if last_run.clean || last_run.created || !last_run.rebooted {
+        return;
+    }
+    let defaults = settings.topics.effective();
+    let replicated = |topic: &&Topic| {
+        image.effective_config(topic, &defaults).durability == Durability::Replicated
+    };
+    let names: Vec<&str> = image
+        .topics()
+        .filter(|topic| topic.replicas() < 2)
+        .filter(replicated)
+        .map(|topic| topic.name.as_str())
+        .take(16)
+        .collect();
+    if !names.is_empty() {
+        let interval = settings.storage.background_sync_interval;
+        findings.add(Finding::new(
+            FindingReason::DataLossPossible,
+            names.join(", "),
+            format!(
+                "the host went down without a clean shutdown; in topics with durability \
+                 `replicated`, records acknowledged in the last {interval:?} before that may be \
+                 missing"
+            ),
+        ));
+    }
+}

@@ -1,0 +1,143 @@
+//! The broker's periodic maintenance.
+
+use std::sync::Arc;
+
+use headwater_core::ids::IncarnationId;
+use headwater_core::metadata::{Command, ConfirmIncarnation, Identity, MetadataError};
+use parking_lot::Mutex;
+use tokio::sync::watch;
+use uuid::Uuid;
+
+use crate::facade::Broker;
+use crate::metadata::MetadataHandle;
+use crate::runtime::clock::Clock;
+use crate::runtime::limits::{DISK_CHECK_INTERVAL, INCARNATION_CONFIRM_INTERVAL};
+use crate::storage::data_dir::Storage;
+
+/// Periodically checks the disk, updates the gauges and confirms the incarnation.
+pub(super) struct Maintenance {
+    pub(super) broker: Arc<Broker>,
+    pub(super) metadata: MetadataHandle,
+    pub(super) storage: Arc<Storage>,
+    pub(super) clock: Clock,
+    pub(super) identity: Arc<Mutex<Identity>>,
+}
+
+impl Maintenance {
+    pub(super) async fn run(self, mut stop: watch::Receiver<bool>) {
+        let maintenance = Arc::new(self);
+        let mut disk = tokio::time::interval(DISK_CHECK_INTERVAL);
+        let mut confirm = tokio::time::interval(INCARNATION_CONFIRM_INTERVAL);
+        confirm.reset();
+        loop {
+            tokio::select! {
+                () = async { drop(stop.wait_for(|stop| *stop).await) } => return,
+                _ = disk.tick() => maintenance.clone().check_disk().await,
+                _ = confirm.tick() => maintenance.clone().confirm_incarnation().await,
+            }
+        }
+    }
+
+    async fn check_disk(self: Arc<Self>) {
+        let check = move || {
+            if let Err(error) = self.storage.check_space() {
+                tracing::error!(%error, "cannot measure the free disk space");
+            }
+            self.broker.refresh_metrics();
+        };
+        drop(tokio::task::spawn_blocking(check).await);
+    }
+
+    /// Records that this broker is still running, with the wall time.
+    async fn confirm_incarnation(self: Arc<Self>) {
+        // Writing the identity would erase the failure marker meant for the next start.
+        if self.storage.has_failed() {
+            return;
+        }
+        let incarnation = IncarnationId(Uuid::new_v4());
+        let recorded = self.with_identity(move |identity, wall_ms| {
+            identity.begin_incarnation(incarnation, wall_ms)
+        });
+        if let Err(error) = recorded.await {
+            return tracing::warn!(%error, "cannot record the incarnation");
+        }
+        let broker = self.metadata.own_id();
+        let image = self.metadata.image();
+        let Some(epoch) = image.broker(broker).map(|broker| broker.epoch) else {
+            return;
+        };
+        let command = Command::ConfirmIncarnation(ConfirmIncarnation {
+            broker,
+            epoch,
+            incarnation,
+        });
+        let confirmed = match self.metadata.propose(command).await {
+            Ok(_) => {
+                self.with_identity(move |identity, _| identity.confirm(incarnation, broker))
+                    .await
+            }
+            Err(error) => Err(error.into()),
+        };
+        if let Err(error) = confirmed {
+            tracing::warn!(%error, "cannot confirm the incarnation");
+        }
+    }
+
+    async fn with_identity(
+        &self,
+        update: impl FnOnce(&mut Identity, i64) -> Result<(), MetadataError> + Send + 'static,
+    ) -> anyhow::Result<()> {
+        let (identity, wall_ms) = (self.identity.clone(), self.clock.now().wall_ms);
+        let update = move || update(&mut identity.lock(), wall_ms);
+        let result = tokio::task::spawn_blocking(update).await?;
+        Ok(fail_if_fatal(&self.storage, result)?)
+    }
+}
+
+/// Fails the data directory on an error that cannot be retried.
+fn fail_if_fatal(
+    storage: &Storage,
+    result: Result<(), MetadataError>,
+) -> Result<(), MetadataError> {
+    if let Err(error) = &result
+        && error.is_fatal()
+    {
+        storage.fail_with(&error.to_string());
+    }
+    result
+}
+
+#[cfg(test)]
+mod tests {
+    use headwater_core::ids::{BrokerId, StorageId};
+    use headwater_log::sim::{Fault, SimDisk, SimOp};
+
+    use super::*;
+
+    #[test]
+    fn a_failed_identity_sync_fails_the_data_directory() {
+        for (fault, is_fatal) in [
+            (Fault::once(SimOp::Write).full(), false),
+            (Fault::once(SimOp::Sync), true),
+        ] {
+            let disk = SimDisk::new(1);
+            let opened = Identity::open(Arc::new(disk.clone()), StorageId(Uuid::nil()), "");
+            let mut identity = opened.unwrap();
+            let storage = Storage::with_headroom(Arc::new(disk.clone()), 1 << 20);
+            let mut confirm = |number| {
+                let incarnation = IncarnationId(Uuid::from_u128(number));
+                fail_if_fatal(&storage, identity.begin_incarnation(incarnation, 0))?;
+                fail_if_fatal(&storage, identity.confirm(incarnation, BrokerId(1)))
+            };
+            confirm(1).unwrap();
+            disk.inject(fault);
+            assert!(confirm(2).is_err());
+            assert_eq!(storage.has_failed(), is_fatal);
+            assert_eq!(
+                confirm(3).is_err(),
+                is_fatal,
+                "a failed sync is not retried"
+            );
+        }
+    }
+}

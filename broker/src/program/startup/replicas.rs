@@ -1,0 +1,52 @@
+//! Runs the replication tasks: followers, ISR proposals, the monitor and log end reports.
+
+use std::sync::Arc;
+
+use super::data::OpenData;
+use super::monitor::{self, MonitorParts};
+use crate::config::Settings;
+use crate::metadata::{in_sync, log_ends};
+use crate::peer::replication::Followers;
+use crate::peer::{Peers, Traffic};
+use crate::runtime::memory::FollowerMemory;
+
+/// Goes on until `stopped`.
+pub(super) fn run<F: Future<Output = ()>>(
+    settings: &Settings,
+    data: &OpenData,
+    peers: Arc<Peers>,
+    memory: FollowerMemory,
+    stopped: F,
+) -> impl Future<Output = ()> + use<F> {
+    let monitor = monitor::run(MonitorParts {
+        cluster: data.ids.cluster_id,
+        reclaim_leadership: settings.reclaim_leadership,
+        metadata: data.metadata.clone(),
+        registry: data.registry.clone(),
+        storage: data.storage.clone(),
+        session: data.session.clone(),
+        clock: data.clock.clone(),
+        peers: peers.clone(),
+    });
+    let followers = Followers {
+        cluster: data.ids.cluster_id,
+        own_id: data.ids.broker_id,
+        image: data.images(),
+        fetches: data.replication.fetches.clone(),
+        registry: data.registry.clone(),
+        memory,
+        connect: Arc::new(move |image, broker| {
+            peers.for_traffic(image, broker, Traffic::Replication)
+        }),
+    };
+    let (metadata, registry) = (data.metadata.clone(), data.registry.clone());
+    let (proposals, findings) = (data.replication.in_sync.clone(), data.findings.clone());
+    async move {
+        tokio::select! {
+            () = followers.run(stopped) => {}
+            () = in_sync::run(&proposals, &metadata) => {}
+            () = monitor => {}
+            () = log_ends::run(&metadata, &registry, &findings) => {}
+        }
+    }
+}

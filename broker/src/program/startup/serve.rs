@@ -1,0 +1,282 @@
+//! The last stage of a start: gives each task and listener its dependencies, and starts it.
+
+use std::sync::Arc;
+
+use headwater_core::group::GroupConfig;
+use parking_lot::Mutex;
+use tokio::sync::watch;
+
+use super::data::OpenData;
+use super::maintenance::Maintenance;
+use super::restored_groups::take_restored;
+use super::running::{Addresses, Running};
+use super::stages::StartupContext;
+use super::{defaults, replicas, retirement, unfence};
+use crate::facade::{Broker, BrokerParts, CLIENT_LISTENER};
+use crate::group::{self, Groups};
+use crate::peer::contact::{self, Contact};
+use crate::peer::forward::Forwarding;
+use crate::peer::replication::{Leaders, MoveThrottle};
+use crate::protocol::grpc::internal::Serving;
+use crate::runtime::auth::Authorizer;
+use crate::runtime::lifecycle::Readiness;
+use crate::runtime::lifecycle::{BrokerStatus, Phase};
+use crate::runtime::memory::Memory;
+use crate::runtime::net::{ConnectionLimit, Incoming};
+use crate::tier::{BrokerTier, Driver, DriverParts};
+use crate::{protocol::grpc, protocol::kafka};
+
+/// Every log is open.
+pub(super) struct LogsOpen {
+    pub(super) base: StartupContext,
+    pub(super) data: OpenData,
+    pub(super) tier: Option<Arc<BrokerTier>>,
+    pub(super) serving: watch::Sender<Option<Serving>>,
+}
+
+impl LogsOpen {
+    /// Serves clients.
+    pub(super) async fn serve(
+        mut self,
+        authorizer: Box<dyn Authorizer>,
+    ) -> anyhow::Result<Running> {
+        let memory = Memory::new(&self.base.settings.memory, self.tier.is_some());
+        let groups = Arc::<Groups>::default();
+        let contact = watch::Sender::default();
+        let forwarding = self
+            .base
+            .peers
+            .clone()
+            .map(|peers| Arc::new(Forwarding::new(peers, self.data.images())));
+        self.start_peer_tasks(&memory);
+        self.start_coordinators(&groups, &memory);
+        let leaders = Arc::new(self.leaders(&memory));
+        let (base, data) = (&self.base, &self.data);
+        let broker = Arc::new(Broker::new(BrokerParts {
+            settings: base.settings.clone(),
+            identity: data.ids,
+            advertised: base
+                .listeners
+                .get(CLIENT_LISTENER)
+                .cloned()
+                .unwrap_or_default(),
+            metadata: data.metadata.clone(),
+            session: data.session.clone(),
+            storage: data.storage.clone(),
+            metrics: base.metrics.clone(),
+            findings: data.findings.clone(),
+            tier: self.tier.clone(),
+            registry: data.registry.clone(),
+            groups: groups.clone(),
+            forwarding: forwarding.clone(),
+            clock: data.clock.clone(),
+            authorizer,
+            memory,
+            draining: base.process.draining.subscribe(),
+            contact: contact.clone(),
+        }));
+        take_restored(&broker, &groups, &base.settings.data_dir).await?;
+        self.serving.send_replace(Some(Serving {
+            broker: broker.clone(),
+            leaders,
+            findings: data.findings.clone(),
+        }));
+        self.start_monitors(groups, forwarding, contact);
+        self.start_tier();
+        Ok(self.start_listeners(broker))
+    }
+
+    /// Without an internal listener there are no other brokers.
+    fn start_peer_tasks(&mut self, memory: &Memory) {
+        let LogsOpen { base, data, .. } = self;
+        let Some(peers) = base.peers.clone() else {
+            return;
+        };
+        let process = &mut base.process;
+        // Runs until no client is served: requests wait for followers and ISR changes.
+        let replicas = replicas::run(
+            &base.settings,
+            data,
+            peers.clone(),
+            memory.followers.clone(),
+            process.serving_stopped(),
+        );
+        process.tasks.push(tokio::spawn(replicas));
+        let (settings, cluster) = (base.settings.clone(), data.ids.cluster_id);
+        let (metadata, storage) = (data.metadata.clone(), data.storage.clone());
+        process.spawn_until_stop(async move {
+            futures::join!(
+                defaults::set_if_unanimous(&settings, cluster, &metadata, &peers),
+                retirement::stop_if_retired(cluster, &metadata, &storage, &peers),
+            );
+        });
+    }
+
+    fn start_coordinators(&mut self, groups: &Arc<Groups>, memory: &Memory) {
+        let LogsOpen { base, data, .. } = self;
+        let parts = group::CoordinatorParts {
+            config: GroupConfig {
+                offsets_retention_ms: base.settings.offsets_retention.as_millis() as u64,
+                first_rebalance_delay_ms: base.settings.first_rebalance_delay.as_millis() as u64,
+                state_bytes_max: memory.groups.limit_bytes(),
+                ..GroupConfig::default()
+            },
+            metadata: data.metadata.clone(),
+            registry: data.registry.clone(),
+            storage: data.storage.clone(),
+            session: data.session.clone(),
+            clock: data.clock.clone(),
+            state_memory: memory.groups.clone(),
+            append_memory: memory.peers.clone(),
+        };
+        let coordinators = group::run(
+            groups.clone(),
+            Arc::new(parts),
+            base.process.serving_stopped(),
+        );
+        base.process.tasks.push(tokio::spawn(coordinators));
+    }
+
+    fn leaders(&self, memory: &Memory) -> Leaders {
+        let LogsOpen { base, data, .. } = self;
+        Leaders {
+            cluster: data.ids.cluster_id,
+            image: data.images(),
+            registry: data.registry.clone(),
+            memory: memory.peers.clone(),
+            clock: data.clock.clone(),
+            throttle: MoveThrottle::new(base.settings.move_bytes_per_second),
+            stopped_serving: base.process.stopped_serving.subscribe(),
+        }
+    }
+
+    /// Starts the tasks that watch this broker's fencing, its contact with the quorum, and the groups' lag.
+    fn start_monitors(
+        &mut self,
+        groups: Arc<Groups>,
+        forwarding: Option<Arc<Forwarding>>,
+        contact: watch::Sender<Contact>,
+    ) {
+        let LogsOpen {
+            base, data, tier, ..
+        } = self;
+        let process = &mut base.process;
+        let unfence = unfence::run(
+            data.metadata.clone(),
+            data.storage.clone(),
+            process.readiness.clone(),
+            process.stopped.subscribe(),
+        );
+        process.tasks.push(tokio::spawn(unfence));
+        let parts = contact::MonitorParts {
+            metadata: data.metadata.clone(),
+            session: data.session.clone(),
+            clock: data.clock.clone(),
+            forwarding: forwarding.clone(),
+            contact,
+        };
+        process.spawn_until_stop(contact::monitor(parts, process.readiness.clone()));
+        let parts = group::MonitorParts {
+            metadata: data.metadata.clone(),
+            registry: data.registry.clone(),
+            session: data.session.clone(),
+            clock: data.clock.clone(),
+            tier: tier.clone(),
+            forwarding,
+            metrics: base.metrics.groups.clone(),
+        };
+        let lag = group::watch(groups, Arc::new(parts), process.stopping());
+        process.tasks.push(tokio::spawn(lag));
+    }
+
+    fn start_tier(&mut self) {
+        let LogsOpen {
+            base,
+            data,
+            tier: Some(tier),
+            ..
+        } = self
+        else {
+            return;
+        };
+        let driver = Driver::new(DriverParts {
+            tier: tier.clone(),
+            broker: data.ids.broker_id,
+            metadata: data.metadata.clone(),
+            registry: data.registry.clone(),
+            storage: data.storage.clone(),
+            clock: data.clock.clone(),
+            metrics: base.metrics.clone(),
+            defaults: base.settings.topics.effective(),
+            retain_interval_ms: base.settings.storage.retention_check_interval.as_millis() as u64,
+        });
+        let stop = base.process.stopped.subscribe();
+        base.process.tasks.push(tokio::spawn(driver.run(stop)));
+    }
+
+    /// Accepts clients, starts the periodic upkeep, and reports the broker as ready.
+    fn start_listeners(self, broker: Arc<Broker>) -> Running {
+        let LogsOpen { base, data, .. } = self;
+        let StartupContext {
+            mut process,
+            settings,
+            metrics,
+            ..
+        } = base;
+        let places = ConnectionLimit::new(
+            settings.limits.connections_max,
+            metrics.connections.clone(),
+            metrics.connections_rejected.clone(),
+        );
+        if let Some(listener) = base.kafka {
+            let incoming = Incoming::new(listener, places.clone());
+            let served = kafka::serve(broker.clone(), settings.clone(), incoming);
+            process.servers.push(tokio::spawn(served));
+        }
+        process.servers.push(tokio::spawn(grpc::server::serve(
+            broker.clone(),
+            settings.clone(),
+            metrics.clone(),
+            Incoming::new(base.listener, places),
+            process.stopping(),
+        )));
+        let identity = Arc::new(Mutex::new(data.identity));
+        let maintenance = Maintenance {
+            broker: broker.clone(),
+            metadata: data.metadata.clone(),
+            storage: data.storage.clone(),
+            clock: data.clock.clone(),
+            identity: identity.clone(),
+        };
+        let stop = process.stopped.subscribe();
+        process.tasks.push(tokio::spawn(maintenance.run(stop)));
+        let ids = data.ids;
+        process.status.send_replace(BrokerStatus {
+            phase: Phase::Serving,
+            cluster: Some(ids.cluster_id),
+            broker: Some(ids.broker_id),
+        });
+        process.readiness.send_replace(Readiness::Ready);
+        let Addresses {
+            client,
+            http,
+            kafka,
+            ..
+        } = process.addresses;
+        let kafka = kafka.map(tracing::field::display);
+        let (broker_id, cluster_id) = (ids.broker_id, ids.cluster_id);
+        tracing::info!(%client, kafka, %http, %broker_id, %cluster_id, "serving");
+        Running {
+            broker,
+            settings,
+            metadata: data.metadata,
+            registry: data.registry,
+            storage: data.storage,
+            clock: data.clock,
+            metrics,
+            identity,
+            process,
+            disk: data.disk,
+        }
+    }
+}

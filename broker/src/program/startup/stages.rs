@@ -1,0 +1,350 @@
+//! The stages of startup, each of which produces the next: the listeners are bound, the data
+//! directory is identified, it belongs to a cluster, its logs are open, and clients are served.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, bail};
+use headwater_core::ids::ClusterId;
+use prometheus_client::registry::Registry as MetricsRegistry;
+use tokio::net::TcpListener;
+use tokio::sync::{mpsc, watch};
+use uuid::Uuid;
+
+use super::data;
+use super::directory::{self, Directory};
+use super::form::Network;
+use super::join;
+use super::listen::{listen, listen_for_kafka, listeners};
+use super::registration::{ClusterMembership, Retired};
+use super::running::{Addresses, Process};
+use super::serve::LogsOpen;
+use crate::config::Settings;
+use crate::metadata::MetadataHandle;
+use crate::peer::Peers;
+use crate::protocol::admin_http::{self, HttpState};
+use crate::protocol::grpc;
+use crate::protocol::grpc::internal::Serving;
+use crate::runtime::lifecycle::{Admission, BrokerStatus, LifecycleHandle, Phase};
+use crate::runtime::limits::{DIRECTORY_POLL_INTERVAL, DIRECTORY_WAIT, HTTP_CONNECTION_TIMEOUT};
+use crate::runtime::metrics::Metrics;
+use crate::runtime::net::Listeners;
+use crate::runtime::secret::Secret;
+use crate::tier::BrokerTier;
+use crate::tier::store::StoreMetrics;
+
+/// State that is passed through all stages.
+pub(super) struct StartupContext {
+    pub(super) process: Process,
+    pub(super) settings: Arc<Settings>,
+    /// The client listener, which is served last.
+    pub(super) listener: TcpListener,
+    /// The Kafka listener, if enabled.
+    pub(super) kafka: Option<TcpListener>,
+    /// The advertised addresses.
+    pub(super) listeners: Listeners,
+    /// Connections to other brokers; `None` without an internal listener.
+    pub(super) peers: Option<Arc<Peers>>,
+    pub(super) metrics: Metrics,
+    store_metrics: StoreMetrics,
+}
+
+impl StartupContext {
+    fn set_cluster(&self, cluster: Option<ClusterId>) {
+        if let (Some(peers), Some(cluster)) = (&self.peers, cluster) {
+            peers.set_cluster(cluster);
+        }
+    }
+}
+
+/// All listeners are bound, and metrics and health are served.
+pub(super) struct Listening {
+    base: StartupContext,
+    internal: Option<(TcpListener, Arc<Secret>)>,
+}
+
+impl Listening {
+    pub(super) fn bind(settings: Settings) -> anyhow::Result<Listening> {
+        let (listener, client) = listen("client", settings.listen.client)?;
+        let (http_listener, http) = listen("HTTP", settings.listen.http)?;
+        let kafka = listen_for_kafka(settings.listen.kafka)?;
+        let internal = match &settings.internal_secret_file {
+            None => None,
+            Some(path) => Some((
+                listen("internal", settings.listen.internal)?,
+                Arc::new(Secret::read(path)?),
+            )),
+        };
+        let mut registry = MetricsRegistry::default();
+        let metrics = Metrics::register(&mut registry);
+        let store_metrics = StoreMetrics::default();
+        if settings.tier.is_some() {
+            store_metrics.register(registry.sub_registry_with_prefix("headwater"));
+        }
+        let mut process = Process::new(Addresses {
+            client,
+            http,
+            kafka: kafka.as_ref().map(|(_, address)| *address),
+            internal: internal.as_ref().map(|((_, address), _)| *address),
+        });
+        let state = HttpState {
+            registry: Arc::new(registry),
+            readiness: process.readiness.subscribe(),
+        };
+        let http_server = admin_http::serve(
+            http_listener,
+            state,
+            HTTP_CONNECTION_TIMEOUT,
+            process.stopping(),
+        );
+        process.tasks.push(tokio::spawn(http_server));
+        let base = StartupContext {
+            listeners: listeners(&settings, &process.addresses),
+            peers: internal.as_ref().map(|(_, secret)| {
+                Arc::new(Peers::new(
+                    secret.clone(),
+                    settings.memory.follower_windows_bytes(),
+                ))
+            }),
+            process,
+            settings: Arc::new(settings),
+            listener,
+            kafka: kafka.map(|(listener, _)| listener),
+            metrics,
+            store_metrics,
+        };
+        let internal = internal.map(|((listener, _), secret)| (listener, secret));
+        Ok(Listening { base, internal })
+    }
+
+    /// Locks the data directory. An operator-managed broker waits if another process holds it:
+    /// Kubernetes may start a pod while the process of its force-deleted predecessor is still
+    /// exiting.
+    pub(super) async fn identify(self) -> anyhow::Result<Identified> {
+        let Listening { mut base, internal } = self;
+        let lock_timeout = match internal {
+            Some(_) => DIRECTORY_WAIT,
+            None => Duration::ZERO,
+        };
+        let deadline = Instant::now() + lock_timeout;
+        let directory = loop {
+            let settings = base.settings.clone();
+            let identified = tokio::task::spawn_blocking(move || directory::identify(&settings));
+            match identified.await.context("opening the data directory")? {
+                Err(error) if directory::is_in_use(&error) && Instant::now() < deadline => {
+                    tracing::info!(%error, "waiting for the other broker to exit");
+                    base.process.set_not_ready(format!("{error:#}"));
+                    tokio::time::sleep(DIRECTORY_POLL_INTERVAL).await;
+                }
+                identified => break identified?,
+            }
+        };
+        base.process.status.send_replace(BrokerStatus {
+            phase: Phase::Opening,
+            cluster: directory.identity.cluster(),
+            broker: directory.identity.broker(),
+        });
+        base.set_cluster(directory.identity.cluster());
+        let (admissions, admission_receiver) = mpsc::channel(1);
+        let lifecycle = LifecycleHandle {
+            storage: directory.identity.storage(),
+            disk_empty: directory.empty,
+            status: base.process.status.subscribe(),
+            admissions,
+        };
+        let (serving, serving_receiver) = watch::channel(None);
+        let (metadata, metadata_receiver) = watch::channel(None);
+        if let (Some((listener, secret)), Some(peers)) = (internal, base.peers.clone()) {
+            base.process.internal = Some(tokio::spawn(grpc::internal::serve(
+                listener,
+                base.settings.clone(),
+                secret,
+                lifecycle,
+                grpc::internal::InternalDeps {
+                    peers,
+                    metadata: metadata_receiver,
+                    serving: serving_receiver,
+                    stopped_serving: base.process.stopped_serving.subscribe(),
+                },
+                base.process.serving_stopped(),
+            )));
+        }
+        Ok(Identified {
+            base,
+            directory,
+            admissions: admission_receiver,
+            serving,
+            metadata,
+        })
+    }
+}
+
+/// The data directory is locked and identified, and the internal listener is serving.
+pub(super) struct Identified {
+    base: StartupContext,
+    directory: Directory,
+    /// Receives requests to form or join a cluster.
+    admissions: mpsc::Receiver<Admission>,
+    serving: watch::Sender<Option<Serving>>,
+    metadata: watch::Sender<Option<MetadataHandle>>,
+}
+
+impl Identified {
+    /// Forms or joins a cluster if the directory belongs to none.
+    pub(super) async fn form(mut self) -> anyhow::Result<Formed> {
+        let admission = self.admission().await?;
+        let Identified {
+            base,
+            directory,
+            serving,
+            metadata,
+            ..
+        } = self;
+        let status = &base.process.status;
+        status.send_modify(|status| status.phase = Phase::Opening);
+        let (directory, cluster_membership) = match admission {
+            Admission::Form(cluster) => (
+                directory,
+                ClusterMembership {
+                    cluster,
+                    joined: None,
+                },
+            ),
+            Admission::Join(members) => {
+                let peers = base
+                    .peers
+                    .clone()
+                    .context("to join a cluster, set internal.secret_file")?;
+                base.process
+                    .set_not_ready("waiting for one of the brokers in the join setting");
+                join::join(&base.settings, &base.listeners, &peers, &members, directory).await?
+            }
+        };
+        let cluster = cluster_membership.cluster;
+        let directory = directory
+            .change(move |identity| identity.bind_cluster(cluster))
+            .await?;
+        status.send_modify(|status| status.cluster = Some(cluster));
+        base.set_cluster(Some(cluster));
+        base.process.set_not_ready("opening the log");
+        Ok(Formed {
+            base,
+            directory,
+            cluster_membership,
+            serving,
+            metadata,
+        })
+    }
+
+    /// Decides which cluster to form or join, from the disk, the settings or else the operator's
+    /// request.
+    async fn admission(&mut self) -> anyhow::Result<Admission> {
+        let StartupContext {
+            settings, process, ..
+        } = &self.base;
+        let identity = &self.directory.identity;
+        if !settings.join.is_empty() && identity.broker().is_none() {
+            return Ok(Admission::Join(settings.join.clone()));
+        }
+        // Forming would create a second cluster with the same UUID.
+        let must_join = self.directory.has_unfinished_join();
+        match identity.cluster() {
+            Some(cluster) if !must_join => return Ok(Admission::Form(cluster)),
+            None if settings.form => return Ok(Admission::Form(ClusterId(Uuid::new_v4()))),
+            _ => {}
+        }
+        if process.addresses.internal.is_none() {
+            bail!(
+                "the data directory {} belongs to no cluster; start with --form to make a new \
+                 cluster of this one broker, set join to become a member of one, or set \
+                 internal.secret_file to wait for FormCluster",
+                settings.data_dir.display()
+            );
+        }
+        tracing::info!(
+            "the data directory belongs to no cluster; waiting for FormCluster or JoinCluster"
+        );
+        process
+            .status
+            .send_modify(|status| status.phase = Phase::Unformed);
+        process.set_not_ready("waiting for FormCluster on the internal listener");
+        loop {
+            match self
+                .admissions
+                .recv()
+                .await
+                .context("the internal listener stopped before the cluster was formed")?
+            {
+                Admission::Form(_) if must_join => {}
+                admission => return Ok(admission),
+            }
+        }
+    }
+}
+
+/// The data directory belongs to a cluster.
+pub(super) struct Formed {
+    base: StartupContext,
+    directory: Directory,
+    cluster_membership: ClusterMembership,
+    serving: watch::Sender<Option<Serving>>,
+    metadata: watch::Sender<Option<MetadataHandle>>,
+}
+
+impl Formed {
+    /// Opens the tier and every log.
+    pub(super) async fn open(self) -> anyhow::Result<LogsOpen> {
+        let Formed {
+            base,
+            directory,
+            cluster_membership,
+            serving,
+            metadata,
+        } = self;
+        let (settings, metrics) = (base.settings.clone(), base.metrics.clone());
+        let tier = match &settings.tier {
+            None => None,
+            Some(tier) => {
+                let (data_dir, metrics) = (&settings.data_dir, &base.store_metrics);
+                let opened =
+                    BrokerTier::open(tier, data_dir, cluster_membership.cluster, metrics).await;
+                Some(opened.context("opening the tier")?)
+            }
+        };
+        let eager = tier.as_ref().map(|tier| tier.shares_disk);
+        let network = Network {
+            listeners: base.listeners.clone(),
+            peers: base.peers.clone(),
+            metadata,
+        };
+        let opening = move || {
+            data::open(
+                &settings,
+                &metrics,
+                directory,
+                cluster_membership,
+                network,
+                eager,
+            )
+        };
+        let data = tokio::task::spawn_blocking(opening).await;
+        let data = match data.context("opening the data directory")? {
+            Err(error) if error.is::<Retired>() => {
+                // Do not exit: a supervisor would only restart the broker.
+                tracing::warn!(
+                    reason = format!("{error:#}"),
+                    "this broker is no longer needed; stop it"
+                );
+                base.process.set_not_ready(format!("{error:#}"));
+                std::future::pending().await
+            }
+            data => data?,
+        };
+        Ok(LogsOpen {
+            base,
+            data,
+            tier,
+            serving,
+        })
+    }
+}

@@ -1,0 +1,101 @@
+//! HTTP endpoints for monitoring: metrics, liveness, readiness and version.
+
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::Router;
+use axum::extract::State;
+use axum::http::{StatusCode, header};
+use axum::response::IntoResponse;
+use axum::routing::get;
+use futures::StreamExt as _;
+use hyper::server::conn::http1;
+use hyper_util::rt::TokioIo;
+use hyper_util::service::TowerToHyperService;
+use prometheus_client::encoding::text::encode;
+use prometheus_client::registry::Registry;
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use crate::runtime::lifecycle::Readiness;
+use crate::runtime::limits::HTTP_CONNECTIONS_MAX;
+use crate::runtime::net::{Connection, ConnectionLimit, Incoming};
+
+/// Grace period for in-flight scrapes at shutdown.
+const STOP_GRACE: Duration = Duration::from_secs(1);
+
+/// State shared by the HTTP handlers.
+#[derive(Clone, Debug)]
+pub struct HttpState {
+    pub registry: Arc<Registry>,
+    /// Served at `/readyz`.
+    pub readiness: watch::Receiver<Readiness>,
+}
+
+/// Serves until `stop` is done, and then what has begun for a second more.
+pub(crate) async fn serve(
+    listener: TcpListener,
+    state: HttpState,
+    connection_timeout: Duration,
+    stop: impl Future<Output = ()>,
+) {
+    let app = Router::new()
+        .route("/metrics", get(metrics))
+        .route("/livez", get(|| async { "ok\n" }))
+        .route("/readyz", get(readyz))
+        .route("/version", get(version))
+        .with_state(state);
+    let places = ConnectionLimit::new(HTTP_CONNECTIONS_MAX, Default::default(), Default::default());
+    let mut incoming = Incoming::new(listener, places);
+    let mut connections = JoinSet::new();
+    tokio::pin!(stop);
+    loop {
+        tokio::select! {
+            Some(Ok(connection)) = incoming.next() => {
+                connections.spawn(serve_connection(connection, app.clone(), connection_timeout));
+            }
+            Some(_) = connections.join_next() => {}
+            () = &mut stop => break,
+        }
+    }
+    drop(incoming);
+    let finished = async { while connections.join_next().await.is_some() {} };
+    drop(timeout(STOP_GRACE, finished).await);
+}
+
+/// Serves one request within a deadline, so that idle connections cannot use up the limit.
+async fn serve_connection(connection: Connection, app: Router, lifetime: Duration) {
+    let served = http1::Builder::new()
+        .keep_alive(false)
+        .serve_connection(TokioIo::new(connection), TowerToHyperService::new(app));
+    if let Ok(Err(error)) = timeout(lifetime, served).await {
+        tracing::debug!(%error, "an HTTP connection failed");
+    }
+}
+
+async fn metrics(State(state): State<HttpState>) -> impl IntoResponse {
+    let mut text = String::new();
+    encode(&mut text, &state.registry).expect("writing to a string does not fail");
+    let kind = "application/openmetrics-text; version=1.0.0; charset=utf-8";
+    ([(header::CONTENT_TYPE, kind)], text)
+}
+
+async fn readyz(State(state): State<HttpState>) -> impl IntoResponse {
+    match &*state.readiness.borrow() {
+        Readiness::Ready => (StatusCode::OK, "ready\n".to_owned()),
+        Readiness::NotReady(reason) => (StatusCode::SERVICE_UNAVAILABLE, format!("{reason}\n")),
+    }
+}
+
+async fn version() -> impl IntoResponse {
+    let version = serde_json::json!({ "version": env!("CARGO_PKG_VERSION") });
+    (
+        [(header::CONTENT_TYPE, "application/json")],
+        format!("{version}\n"),
+    )
+}

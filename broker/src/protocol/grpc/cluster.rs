@@ -1,0 +1,301 @@
+//! `ClusterService`.
+
+use std::collections::BTreeSet;
+use std::pin::Pin;
+use std::sync::Arc;
+
+use futures::Stream;
+use headwater_core::metadata::{AdminState, Image};
+use headwater_core::placement::Operation;
+use headwater_proto::v1;
+use headwater_proto::v1::cluster_service_server::ClusterService;
+use tonic::{Request, Response, Status};
+
+use super::{Service, convert};
+use crate::facade::Broker;
+use crate::peer::fan_out::report_timeout;
+use crate::runtime::auth::{Action, Principal, Resource};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{MESSAGE_BYTES_MAX, REQUEST_PARTITIONS_MAX};
+
+#[tonic::async_trait]
+impl ClusterService for Service {
+    async fn get_cluster(
+        &self,
+        request: Request<v1::GetClusterRequest>,
+    ) -> Result<Response<v1::GetClusterResponse>, Status> {
+        self.authorize_cluster(&request)?;
+        let image = self.broker.image();
+        let moving = image
+            .all_partitions()
+            .filter(|(_, partition)| !partition.moving_to.is_empty());
+        let partitions: usize = image.topics().map(|topic| topic.partitions.len()).sum();
+        Ok(Response::new(v1::GetClusterResponse {
+            cluster_id: self.broker.cluster_id().to_string(),
+            broker_id: self.broker.id().0 as i32,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            metadata_revision: image.revision().0 as i64,
+            feature_level: image.feature_level() as i32,
+            default_namespace: self.broker.default_namespace().to_owned(),
+            batch_bytes_max: MESSAGE_BYTES_MAX as i64,
+            topics: image.topics().count() as i32,
+            partitions: partitions as i32,
+            brokers: image.brokers().count() as i32,
+            partitions_moving: moving.count() as i32,
+            in_quorum: Some(self.broker.in_quorum()),
+        }))
+    }
+
+    async fn list_brokers(
+        &self,
+        request: Request<v1::ListBrokersRequest>,
+    ) -> Result<Response<v1::ListBrokersResponse>, Status> {
+        self.authorize_cluster(&request)?;
+        let brokers = brokers(&self.broker, &self.broker.image());
+        Ok(Response::new(v1::ListBrokersResponse { brokers }))
+    }
+
+    async fn get_metadata(
+        &self,
+        request: Request<v1::GetMetadataRequest>,
+    ) -> Result<Response<v1::GetMetadataResponse>, Status> {
+        let principal = self.principal(&request);
+        let topics = request.into_inner().topics;
+        let metadata = Some(metadata(&self.broker, &principal, &topics)?);
+        Ok(Response::new(v1::GetMetadataResponse {
+            metadata,
+            quorum_lost: self.broker.has_lost_quorum(),
+        }))
+    }
+
+    type WatchMetadataStream =
+        Pin<Box<dyn Stream<Item = Result<v1::WatchMetadataResponse, Status>> + Send>>;
+
+    async fn watch_metadata(
+        &self,
+        request: Request<v1::WatchMetadataRequest>,
+    ) -> Result<Response<Self::WatchMetadataStream>, Status> {
+        let principal = self.principal(&request);
+        let topics = request.into_inner().topics;
+        check_topics(&topics)?;
+        let mut changes = self.broker.watch_topology();
+        changes.mark_changed();
+        let state = (self.broker.clone(), changes, self.broker.draining());
+        let stream = futures::stream::unfold(state, move |(broker, mut changes, mut draining)| {
+            let (principal, topics) = (principal.clone(), topics.clone());
+            async move {
+                tokio::select! {
+                    changed = changes.changed() => changed.ok()?,
+                    _ = draining.wait_for(|draining| *draining) => return None,
+                }
+                let response = metadata(&broker, &principal, &topics)
+                    .map(|metadata| v1::WatchMetadataResponse {
+                        metadata: Some(metadata),
+                    })
+                    .map_err(Status::from);
+                Some((response, (broker, changes, draining)))
+            }
+        });
+        Ok(Response::new(Box::pin(stream)))
+    }
+
+    async fn get_health(
+        &self,
+        request: Request<v1::GetHealthRequest>,
+    ) -> Result<Response<v1::GetHealthResponse>, Status> {
+        let (principal, timeout) = (self.principal(&request), report_timeout(&request));
+        Ok(Response::new(self.health(&principal, timeout).await?))
+    }
+
+    async fn drain_broker(
+        &self,
+        request: Request<v1::DrainBrokerRequest>,
+    ) -> Result<Response<v1::DrainBrokerResponse>, Status> {
+        let principal = self.principal(&request);
+        let v1::DrainBrokerRequest {
+            broker_id,
+            validate_only,
+        } = request.into_inner();
+        let plan = self.operate_on(&principal, Operation::Drain, broker_id, validate_only);
+        Ok(Response::new(v1::DrainBrokerResponse { plan: plan.await? }))
+    }
+
+    async fn undrain_broker(
+        &self,
+        request: Request<v1::UndrainBrokerRequest>,
+    ) -> Result<Response<v1::UndrainBrokerResponse>, Status> {
+        let principal = self.principal(&request);
+        let v1::UndrainBrokerRequest {
+            broker_id,
+            validate_only,
+        } = request.into_inner();
+        let plan = self.operate_on(&principal, Operation::Undrain, broker_id, validate_only);
+        Ok(Response::new(v1::UndrainBrokerResponse {
+            plan: plan.await?,
+        }))
+    }
+
+    async fn decommission_broker(
+        &self,
+        request: Request<v1::DecommissionBrokerRequest>,
+    ) -> Result<Response<v1::DecommissionBrokerResponse>, Status> {
+        let principal = self.principal(&request);
+        let v1::DecommissionBrokerRequest {
+            broker_id,
+            validate_only,
+        } = request.into_inner();
+        let plan = self.operate_on(
+            &principal,
+            Operation::Decommission,
+            broker_id,
+            validate_only,
+        );
+        Ok(Response::new(v1::DecommissionBrokerResponse {
+            plan: plan.await?,
+        }))
+    }
+
+    async fn replace_broker(
+        &self,
+        request: Request<v1::ReplaceBrokerRequest>,
+    ) -> Result<Response<v1::ReplaceBrokerResponse>, Status> {
+        Ok(Response::new(self.replace(request).await?))
+    }
+
+    async fn rebalance_partitions(
+        &self,
+        request: Request<v1::RebalancePartitionsRequest>,
+    ) -> Result<Response<v1::RebalancePartitionsResponse>, Status> {
+        let principal = self.principal(&request);
+        let validate_only = request.into_inner().validate_only;
+        let plan = self
+            .operate(&principal, Operation::Rebalance, validate_only)
+            .await?;
+        Ok(Response::new(v1::RebalancePartitionsResponse { plan }))
+    }
+
+    async fn move_partition(
+        &self,
+        request: Request<v1::MovePartitionRequest>,
+    ) -> Result<Response<v1::MovePartitionResponse>, Status> {
+        Ok(Response::new(self.start_partition_move(request).await?))
+    }
+
+    async fn elect_leader(
+        &self,
+        request: Request<v1::ElectLeaderRequest>,
+    ) -> Result<Response<v1::ElectLeaderResponse>, Status> {
+        Ok(Response::new(self.elect(request).await?))
+    }
+
+    async fn get_quorum(
+        &self,
+        request: Request<v1::GetQuorumRequest>,
+    ) -> Result<Response<v1::GetQuorumResponse>, Status> {
+        self.authorize_cluster(&request)?;
+        let (principal, timeout) = (self.principal(&request), report_timeout(&request));
+        Ok(Response::new(self.quorum_status(&principal, timeout).await))
+    }
+}
+
+impl Service {
+    pub(super) fn authorize_cluster<T>(&self, request: &Request<T>) -> Result<(), BrokerError> {
+        let principal = self.principal(request);
+        self.broker
+            .authorize(&principal, Action::Describe, Resource::Cluster)
+    }
+}
+
+fn check_topics(topics: &[String]) -> Result<(), BrokerError> {
+    if topics.is_empty() || topics.len() <= REQUEST_PARTITIONS_MAX {
+        return Ok(());
+    }
+    convert::check_count("topics", topics.len())
+}
+
+fn brokers(broker: &Broker, image: &Image) -> Vec<v1::Broker> {
+    let own_id = broker.id();
+    let space = broker.disk_space();
+    let to_wire = |registered: &headwater_core::metadata::Broker| {
+        let is_self = registered.id == own_id;
+        let leaders = image
+            .topics()
+            .flat_map(|topic| &topic.partitions)
+            .filter(|partition| partition.leader == Some(registered.id))
+            .count();
+        v1::Broker {
+            broker_id: registered.id.0 as i32,
+            address: broker.client_address(registered.id),
+            broker_epoch: registered.epoch.0 as i64,
+            storage_id: registered.storage.to_string(),
+            version: registered.version.clone(),
+            leaders: leaders as i32,
+            disk_total_bytes: is_self.then_some(space.total_bytes as i64),
+            disk_free_bytes: is_self.then_some(space.free_bytes as i64),
+            state: if registered.fenced {
+                v1::BrokerState::Fenced.into()
+            } else {
+                v1::BrokerState::Live.into()
+            },
+            duty: match registered.admin_state {
+                AdminState::Active => v1::BrokerDuty::Full.into(),
+                AdminState::Drained => v1::BrokerDuty::Drained.into(),
+                AdminState::Leaving => v1::BrokerDuty::Leaving.into(),
+            },
+            replicas: registered.replicas as i32,
+            rack: registered.rack.clone(),
+        }
+    };
+    image.brokers().map(to_wire).collect()
+}
+
+fn metadata(
+    broker: &Arc<Broker>,
+    principal: &Principal,
+    topics: &[String],
+) -> Result<v1::Metadata, BrokerError> {
+    check_topics(topics)?;
+    let image = broker.image();
+    let mut metadata = v1::Metadata {
+        cluster_id: broker.cluster_id().to_string(),
+        revision: image.revision().0 as i64,
+        brokers: brokers(broker, &image),
+        ..Default::default()
+    };
+    if topics.is_empty() {
+        let visible = image
+            .topics()
+            .filter(|topic| broker.may_describe(principal, Resource::Topic(&topic.name)));
+        metadata.topics = visible.map(|topic| topic_to_wire(broker, topic)).collect();
+        return Ok(metadata);
+    }
+    // Deduplicate, or a small request that repeats a name would get a huge response.
+    let mut seen = BTreeSet::new();
+    for name in topics.iter().filter(|name| seen.insert(*name)) {
+        match broker.get_topic(principal, name) {
+            Ok(topic) => metadata.topics.push(topic_to_wire(broker, &topic)),
+            Err(BrokerError::TopicNotFound { topic, .. }) => metadata.missing_topics.push(topic),
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(metadata)
+}
+
+fn topic_to_wire(broker: &Broker, topic: &headwater_core::metadata::Topic) -> v1::TopicMetadata {
+    let partition =
+        |(index, partition): (usize, &headwater_core::metadata::Partition)| v1::PartitionMetadata {
+            partition: index as i32,
+            leader: partition.leader.map_or(-1, |leader| leader.0 as i32),
+            leader_epoch: partition.leader_epoch.0 as i32,
+            replicas: convert::broker_ids(&partition.replicas),
+            in_sync_replicas: convert::broker_ids(&partition.isr),
+            moving_to: convert::broker_ids(&partition.moving_to),
+        };
+    v1::TopicMetadata {
+        name: topic.name.to_string(),
+        topic_id: topic.id.to_string(),
+        partitions: topic.partitions.iter().enumerate().map(partition).collect(),
+        message_bytes_max: broker.effective(topic).message_bytes_max as i64,
+        revision: topic.revision.0 as i64,
+    }
+}

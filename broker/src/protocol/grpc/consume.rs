@@ -1,0 +1,85 @@
+//! `Consume`: the stream of one group member.
+//!
+//! A task acts for the member: it receives the client's messages, calls the group's coordinator and
+//! passes on the member's assignment. Records are read by the response stream ([`responses`]), so
+//! that heartbeats and commits are processed however slowly the client reads.
+
+mod event;
+mod member;
+mod open;
+mod responses;
+
+use std::sync::Arc;
+
+use futures::{Stream, TryStreamExt as _};
+use headwater_proto::framing::Receiving;
+use headwater_proto::v1;
+use headwater_proto::v1::consume_request::Message as ClientMessage;
+use tokio::sync::mpsc;
+use tonic::Status;
+
+use self::member::Member;
+use self::open::ConsumeOptions;
+use self::responses::Responses;
+use super::status;
+use super::transport::Origin;
+use crate::facade::Broker;
+use crate::runtime::auth::Principal;
+use crate::runtime::error::BrokerError;
+use crate::runtime::memory::HeldMemory;
+
+/// Maximum number of events queued for the response stream. While the queue is full, the client's
+/// messages are not read.
+const EVENTS_MAX: usize = 64;
+
+/// Serves one stream.
+pub(super) fn run(
+    broker: Arc<Broker>,
+    principal: Principal,
+    origin: Origin,
+    held: HeldMemory,
+    requests: Receiving<v1::ConsumeRequest>,
+) -> impl Stream<Item = Result<v1::ConsumeResponse, Status>> + Send {
+    futures::stream::once(join(broker, principal, origin, held, requests)).try_flatten()
+}
+
+/// Joins the group, then runs the request and response sides independently.
+async fn join(
+    broker: Arc<Broker>,
+    principal: Principal,
+    origin: Origin,
+    held: HeldMemory,
+    mut requests: Receiving<v1::ConsumeRequest>,
+) -> Result<impl Stream<Item = Result<v1::ConsumeResponse, Status>> + Send, Status> {
+    let first = requests
+        .message()
+        .await
+        .map_err(status::from_decode_error)?;
+    let Some(ClientMessage::Open(open)) = first.and_then(|first| first.message) else {
+        let message = "it must be the first message of a stream";
+        return Err(BrokerError::invalid("open", message).into());
+    };
+    let options = ConsumeOptions::parse(&broker, &principal, origin, held, open)?;
+    let response = options.response();
+    let ConsumeOptions {
+        group,
+        join,
+        start,
+        positions,
+        cursor_reader,
+        credit_bytes,
+    } = options;
+    let (events, receiver) = mpsc::channel(EVENTS_MAX);
+    let joined = Member::join(
+        broker.clone(),
+        principal,
+        group,
+        join,
+        start,
+        positions,
+        events,
+    );
+    let (member, first) = joined.await?;
+    tokio::spawn(member.run(first, requests));
+    Ok(Responses::new(broker, response, cursor_reader, credit_bytes, receiver).into_stream())
+}

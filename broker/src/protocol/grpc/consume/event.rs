@@ -1,0 +1,31 @@
+//! Events that a member's task sends to its response stream.
+
+use std::collections::BTreeSet;
+
+use headwater_core::group::GroupEpoch;
+use headwater_log::PartitionKey;
+use headwater_proto::v1::consume_response::Message;
+use headwater_record::Offset;
+
+use crate::facade::StartPositions;
+use crate::runtime::error::BrokerError;
+
+pub(super) enum MemberEvent {
+    /// The member's assignment has changed to these partitions.
+    Assigned {
+        epoch: GroupEpoch,
+        partitions: BTreeSet<PartitionKey>,
+        /// Start positions of the newly assigned partitions.
+        start_positions: StartPositions,
+    },
+    /// The client grants this many more bytes of credit.
+    Credit(i64),
+    /// The client continues this partition at this offset.
+    Seek(PartitionKey, Offset),
+    /// Exactly these partitions are paused.
+    Pause(BTreeSet<PartitionKey>),
+    /// A message to send to the client.
+    Send(Message),
+    /// Ends the stream with this error.
+    Failed(BrokerError),
+}

@@ -1,0 +1,324 @@
+//! The task that mediates between a member's client and the group's coordinator.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+use headwater_core::group::{
+    Assignment, Caller, GroupEpoch, GroupKey, Join, Rejection, Request, Response,
+};
+use headwater_core::ids::{PartitionIdx, TopicId};
+use headwater_core::reason::Reason;
+use headwater_log::PartitionKey;
+use headwater_proto::framing::Receiving;
+use headwater_proto::v1;
+use headwater_proto::v1::consume_request::Message as ClientMessage;
+use headwater_proto::v1::consume_response::Message;
+use headwater_record::Offset;
+use tokio::sync::mpsc;
+use tokio::time::sleep;
+
+use super::super::{convert, offsets, status};
+use super::event::MemberEvent;
+use crate::facade::Broker;
+use crate::group::AssignmentWatch;
+use crate::peer::forward::ASSIGNMENT_POLL_INTERVAL;
+use crate::runtime::auth::{Action, Principal};
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::Position;
+
+/// A group member that is connected to this broker.
+pub(super) struct Member {
+    broker: Arc<Broker>,
+    principal: Principal,
+    group: GroupKey,
+    start: Position,
+    /// The member's identity at the coordinator, with the epoch of the latest assignment that the
+    /// client has confirmed.
+    caller: Caller,
+    assignment_watch: AssignmentWatch,
+    /// Epoch of the latest assignment sent to the client.
+    sent_epoch: GroupEpoch,
+    assigned: BTreeSet<PartitionKey>,
+    events: mpsc::Sender<MemberEvent>,
+}
+
+/// A member's initial state after joining.
+pub(super) struct InitialAssignment {
+    assignment: Assignment,
+    /// The offsets at which a returning member resumes the partitions it has kept.
+    positions: HashMap<PartitionKey, Offset>,
+}
+
+impl Member {
+    pub(super) async fn join(
+        broker: Arc<Broker>,
+        principal: Principal,
+        group: GroupKey,
+        join: Join,
+        start: Position,
+        mut positions: HashMap<PartitionKey, Offset>,
+        events: mpsc::Sender<MemberEvent>,
+    ) -> Result<(Member, InitialAssignment), BrokerError> {
+        // Register before joining, so that no notification is missed.
+        let attendance = broker.attend_group(group.clone(), join.member.clone());
+        let (member, instance, epoch) = (join.member.clone(), join.instance.clone(), join.epoch);
+        let joined = broker
+            .group_request(&principal, &group, Request::Join(Box::new(join)))
+            .await?;
+        let Response::Joined {
+            join_epoch: joined,
+            assignment,
+            retained: kept,
+        } = joined
+        else {
+            unreachable!("a join always returns an assignment");
+        };
+        positions.retain(|partition, _| kept.contains(partition));
+        let member = Member {
+            caller: Caller {
+                member,
+                instance,
+                join_epoch: joined,
+                epoch,
+            },
+            broker,
+            principal,
+            group,
+            start,
+            assignment_watch: attendance,
+            sent_epoch: GroupEpoch::default(),
+            assigned: BTreeSet::new(),
+            events,
+        };
+        let first = InitialAssignment {
+            assignment,
+            positions,
+        };
+        Ok((member, first))
+    }
+
+    /// Processes the client's messages until it leaves or its stream ends.
+    pub(super) async fn run(
+        mut self,
+        first: InitialAssignment,
+        requests: Receiving<v1::ConsumeRequest>,
+    ) {
+        if let Err(error) = self.serve(first, requests).await {
+            self.emit(MemberEvent::Failed(error)).await;
+        }
+    }
+
+    async fn serve(
+        &mut self,
+        first: InitialAssignment,
+        mut requests: Receiving<v1::ConsumeRequest>,
+    ) -> Result<(), BrokerError> {
+        self.apply_assignment(first.assignment, &first.positions)
+            .await?;
+        loop {
+            let request = tokio::select! {
+                request = requests.message() => request,
+                () = self.assignment_watch.changed() => {
+                    self.heartbeat().await?;
+                    continue;
+                }
+                () = sleep(ASSIGNMENT_POLL_INTERVAL), if self.has_remote_coordinator() => {
+                    self.heartbeat().await?;
+                    continue;
+                }
+                () = self.events.closed() => return Ok(()),
+            };
+            // A broken stream does not make the member leave the group.
+            let Ok(Some(request)) = request else {
+                return Ok(());
+            };
+            match request.message {
+                Some(ClientMessage::Heartbeat(heartbeat)) => {
+                    self.confirm(heartbeat.epoch)?;
+                    self.heartbeat().await?;
+                }
+                Some(ClientMessage::Credit(credit)) => {
+                    self.emit(MemberEvent::Credit(credit.bytes)).await
+                }
+                Some(ClientMessage::Commit(commit)) => self.commit(commit).await?,
+                Some(ClientMessage::Seek(seek)) => self.seek(seek).await,
+                Some(ClientMessage::Pause(pause)) => {
+                    let (broker, principal) = (&self.broker, &self.principal);
+                    let requested = &pause.partitions;
+                    let paused =
+                        offsets::partitions(broker, principal, Action::Consume, requested)?;
+                    self.emit(MemberEvent::Pause(paused.into_iter().collect()))
+                        .await;
+                }
+                Some(ClientMessage::Leave(_)) => {
+                    self.call_coordinator(Request::Leave(self.caller.clone()))
+                        .await?;
+                    return Ok(());
+                }
+                Some(ClientMessage::Open(_)) => {
+                    let message = "it is only allowed as the first message of a stream";
+                    return Err(BrokerError::invalid("open", message));
+                }
+                None => {
+                    let message = "it is empty, or of a kind that this broker does not know";
+                    return Err(BrokerError::invalid("message", message));
+                }
+            }
+        }
+    }
+
+    /// Whether another broker coordinates the group. If so, this broker is not notified of new
+    /// assignments.
+    fn has_remote_coordinator(&self) -> bool {
+        let coordinator = self.broker.coordinator_of(&self.group);
+        coordinator.is_some_and(|coordinator| coordinator != self.broker.id())
+    }
+
+    async fn call_coordinator(&self, request: Request) -> Result<Response, BrokerError> {
+        self.broker
+            .group_request(&self.principal, &self.group, request)
+            .await
+    }
+
+    /// Sends an event to the response stream. A closed channel is detected in `serve`.
+    async fn emit(&self, event: MemberEvent) {
+        drop(self.events.send(event).await);
+    }
+
+    /// Records that the client has applied the assignment of `epoch` and released the revoked
+    /// partitions.
+    fn confirm(&mut self, epoch: i64) -> Result<(), BrokerError> {
+        let epoch = GroupEpoch(u64::try_from(epoch).unwrap_or_default());
+        if epoch > self.sent_epoch {
+            let message = format!(
+                "{epoch} was never sent on this stream; the latest is {}",
+                self.sent_epoch
+            );
+            return Err(BrokerError::invalid("heartbeat.epoch", message));
+        }
+        self.caller.epoch = self.caller.epoch.max(epoch);
+        Ok(())
+    }
+
+    /// Sends a heartbeat, and applies the new assignment if there is one.
+    async fn heartbeat(&mut self) -> Result<(), BrokerError> {
+        let heartbeat = self
+            .call_coordinator(Request::Heartbeat(self.caller.clone()))
+            .await;
+        let result = match heartbeat {
+            Ok(Response::Heartbeat(Some(assignment))) if assignment.epoch > self.sent_epoch => {
+                self.apply_assignment(assignment, &HashMap::new()).await
+            }
+            heartbeat => heartbeat.map(drop),
+        };
+        match result {
+            // The next heartbeat retries, unless the coordinator has moved to another broker.
+            Err(error @ BrokerError::NotCoordinator { .. }) => Err(error),
+            Err(error) if error.reason() == Reason::NotCoordinator => Ok(()),
+            result => result,
+        }
+    }
+
+    async fn apply_assignment(
+        &mut self,
+        assignment: Assignment,
+        positions: &HashMap<PartitionKey, Offset>,
+    ) -> Result<(), BrokerError> {
+        let Assignment { epoch, partitions } = assignment;
+        let partitions: BTreeSet<_> = partitions.into_iter().collect();
+        let new: Vec<_> = partitions.difference(&self.assigned).copied().collect();
+        let (broker, principal) = (&self.broker, &self.principal);
+        let member = Caller {
+            epoch,
+            ..self.caller.clone()
+        };
+        let mut start_positions = broker
+            .start_positions(principal, &self.group, &member, new, self.start)
+            .await?;
+        for (partition, offset) in &mut start_positions.read {
+            if let (Ok(offset), Some(position)) = (offset, positions.get(&partition.key())) {
+                *offset = *position;
+            }
+        }
+        for partition in &mut start_positions.remote {
+            if let Some(position) = positions.get(&partition.key) {
+                partition.position = Position::Offset(position.to_i64());
+            }
+        }
+        self.sent_epoch = epoch;
+        self.assigned.clone_from(&partitions);
+        self.emit(MemberEvent::Assigned {
+            epoch,
+            partitions,
+            start_positions,
+        })
+        .await;
+        Ok(())
+    }
+
+    async fn commit(&mut self, commit: v1::ConsumeCommit) -> Result<(), BrokerError> {
+        let by = Some(self.caller.clone());
+        let committed = offsets::commit(
+            &self.broker,
+            &self.principal,
+            &self.group,
+            by,
+            commit.offsets,
+        );
+        let committed = v1::ConsumeCommitted {
+            request_seq: commit.request_seq,
+            offsets: committed.await?,
+        };
+        self.emit(MemberEvent::Send(Message::Committed(committed)))
+            .await;
+        Ok(())
+    }
+
+    async fn seek(&mut self, seek: v1::ConsumeSeek) {
+        match self.resolve_seek(&seek).await {
+            Ok((partition, offset)) => self.emit(MemberEvent::Seek(partition, offset)).await,
+            Err(error) => {
+                let response = v1::ConsumeSought {
+                    topic: seek.topic,
+                    partition: seek.partition,
+                    next_offset: 0,
+                    error: Some(status::entry(&error)),
+                };
+                self.emit(MemberEvent::Send(Message::Sought(response)))
+                    .await;
+            }
+        }
+    }
+
+    async fn resolve_seek(
+        &self,
+        seek: &v1::ConsumeSeek,
+    ) -> Result<(PartitionKey, Offset), BrokerError> {
+        let position = convert::position(seek.position)?;
+        let (principal, topic) = (&self.principal, &seek.topic);
+        let partition =
+            self.broker
+                .authorized_route(principal, Action::Consume, topic, seek.partition)?;
+        let key = partition.key();
+        if !self.assigned.contains(&key) {
+            let image = self.broker.image();
+            let topic = image.topic_by_id(TopicId(key.topic));
+            let rejection = topic.map(|topic| Rejection::NotAssigned {
+                topic: topic.name.clone(),
+                partition: PartitionIdx(key.index),
+                member: self.caller.member.clone(),
+            });
+            return Err(rejection
+                .unwrap_or(Rejection::UnknownPartition { partition: key })
+                .into());
+        }
+        let resolved = self
+            .broker
+            .resolve(vec![Ok((partition, position))])
+            .await
+            .into_iter()
+            .next()
+            .expect("one result per query");
+        Ok((key, resolved?.offset))
+    }
+}

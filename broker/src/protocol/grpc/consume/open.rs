@@ -1,0 +1,181 @@
+//! Parses the message that opens a member's stream.
+
+use std::collections::HashMap;
+
+use headwater_core::group::limits::{REBALANCE_TIMEOUT_MS_DEFAULT, SESSION_TIMEOUT_MS_DEFAULT};
+use headwater_core::group::{
+    Assignor, Client, GroupEpoch, GroupKey, InstanceId, Join, KeyError, MemberId, Subscription,
+    SubscriptionError, TopicPattern,
+};
+use headwater_core::names::TopicName;
+use headwater_log::PartitionKey;
+use headwater_proto::v1;
+use headwater_record::Offset;
+use uuid::Uuid;
+
+use super::super::cursors::CursorReader;
+use super::super::transport::Origin;
+use super::super::{convert, fetched};
+use crate::facade::Broker;
+use crate::runtime::auth::{Action, Principal};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::RESPONSE_BYTES_DEFAULT;
+use crate::runtime::memory::HeldMemory;
+use crate::storage::partition::read::Position;
+
+/// A session survives two missed heartbeats.
+const HEARTBEATS_PER_SESSION: u32 = 3;
+
+/// The validated options of a `ConsumeOpen` message.
+pub(super) struct ConsumeOptions {
+    pub(super) group: GroupKey,
+    pub(super) join: Join,
+    /// Start position for partitions in which the group has no offset.
+    pub(super) start: Position,
+    /// The previous offsets of a returning member.
+    pub(super) positions: HashMap<PartitionKey, Offset>,
+    pub(super) cursor_reader: CursorReader,
+    pub(super) credit_bytes: i64,
+}
+
+impl ConsumeOptions {
+    pub(super) fn parse(
+        broker: &Broker,
+        principal: &Principal,
+        origin: Origin,
+        held: HeldMemory,
+        open: v1::ConsumeOpen,
+    ) -> Result<ConsumeOptions, BrokerError> {
+        let start = match open.start {
+            None => Position::Latest,
+            start => convert::position(start)?,
+        };
+        let buffer_bytes = broker.limits().subscribe_buffer_bytes;
+        let credit_bytes = match open.credit_bytes {
+            0 => RESPONSE_BYTES_DEFAULT as i64,
+            bytes if bytes > 0 => bytes,
+            bytes => {
+                return Err(BrokerError::invalid(
+                    "credit_bytes",
+                    format!("{bytes} is negative"),
+                ));
+            }
+        };
+        let positions = open.positions.iter().filter_map(|position| {
+            let (topic, partition) = (&position.topic, position.partition);
+            // Ignore partitions that no longer exist.
+            let key = broker.partition_key(principal, Action::Consume, topic, partition);
+            Some((key.ok()?, Offset::from_i64(position.offset)?))
+        });
+        Ok(ConsumeOptions {
+            group: broker.group_key(&open.namespace, &open.group)?,
+            start,
+            positions: positions.collect(),
+            cursor_reader: CursorReader {
+                principal: principal.clone(),
+                decode_records: fetched::wants_records(open.encoding)?,
+                bytes_max: convert::size("max_bytes", open.max_bytes, RESPONSE_BYTES_DEFAULT)?
+                    .min(buffer_bytes),
+                close_handle: origin.close_handle.clone(),
+                held,
+            },
+            credit_bytes,
+            join: Join {
+                member: match open.member_id.as_str() {
+                    "" => MemberId::new(&Uuid::new_v4().to_string()),
+                    id => MemberId::new(id),
+                }
+                .map_err(invalid("member_id"))?,
+                epoch: GroupEpoch(u64::try_from(open.epoch).unwrap_or_default()),
+                instance: match open.instance_id.as_str() {
+                    "" => None,
+                    id => Some(InstanceId::new(id).map_err(invalid("instance_id"))?),
+                },
+                client: Client {
+                    id: open.client_id,
+                    address: origin
+                        .address
+                        .map(|address| address.to_string())
+                        .unwrap_or_default(),
+                },
+                subscription: subscription(broker, &open.topics, &open.pattern)?,
+                assignor: assignor(open.assignor)?,
+                session_timeout_ms: timeout(
+                    "session_timeout_ms",
+                    open.session_timeout_ms,
+                    SESSION_TIMEOUT_MS_DEFAULT,
+                )?,
+                rebalance_timeout_ms: timeout(
+                    "rebalance_timeout_ms",
+                    open.rebalance_timeout_ms,
+                    REBALANCE_TIMEOUT_MS_DEFAULT,
+                )?,
+            },
+        })
+    }
+
+    /// Builds the response that the member receives once it has joined.
+    pub(super) fn response(&self) -> v1::ConsumeOpened {
+        let session_timeout_ms = self.join.session_timeout_ms;
+        v1::ConsumeOpened {
+            member_id: self.join.member.to_string(),
+            heartbeat_interval_ms: (session_timeout_ms / HEARTBEATS_PER_SESSION) as i32,
+            session_timeout_ms: session_timeout_ms as i32,
+            rebalance_timeout_ms: self.join.rebalance_timeout_ms as i32,
+        }
+    }
+}
+
+fn invalid(field: &'static str) -> impl Fn(KeyError) -> BrokerError {
+    move |error| BrokerError::invalid(field, error.to_string())
+}
+
+fn subscription(
+    broker: &Broker,
+    topics: &[String],
+    pattern: &str,
+) -> Result<Subscription, BrokerError> {
+    let topics: Vec<TopicName> = topics
+        .iter()
+        .map(|topic| broker.topic_name("topics", topic))
+        .collect::<Result<_, _>>()?;
+    if let Some(topic) = topics.iter().find(|it| !broker.image().can_store(it)) {
+        let message =
+            format!("create {topic} first, because its name needs a higher feature level");
+        return Err(BrokerError::invalid("topics", message));
+    }
+    let invalid = |field: &'static str| {
+        move |error: SubscriptionError| BrokerError::invalid(field, error.to_string())
+    };
+    let pattern = match pattern {
+        "" => None,
+        pattern => {
+            let pattern = TopicPattern::parse(pattern, broker.default_namespace());
+            Some(pattern.map_err(invalid("pattern"))?)
+        }
+    };
+    Subscription::new(topics, pattern).map_err(invalid("topics"))
+}
+
+fn assignor(assignor: i32) -> Result<Assignor, BrokerError> {
+    match v1::Assignor::try_from(assignor) {
+        Ok(v1::Assignor::Unspecified | v1::Assignor::Sticky) => Ok(Assignor::Sticky),
+        Ok(v1::Assignor::Range) => Ok(Assignor::Range),
+        Ok(v1::Assignor::RoundRobin) => Ok(Assignor::RoundRobin),
+        Err(_) => {
+            let message = format!("{assignor} is not in the range 0 to 3");
+            Err(BrokerError::invalid("assignor", message))
+        }
+    }
+}
+
+fn timeout(field: &str, requested_ms: i32, default_ms: u32) -> Result<u32, BrokerError> {
+    match u32::try_from(requested_ms) {
+        Ok(0) => Ok(default_ms),
+        Ok(requested_ms) => Ok(requested_ms),
+        Err(_) => Err(BrokerError::invalid(
+            field,
+            format!("{requested_ms} is negative"),
+        )),
+    }
+}

@@ -1,0 +1,131 @@
+//! `ConsumerService`.
+
+use std::pin::Pin;
+use std::time::Duration;
+
+use futures::Stream;
+use futures::stream::Empty;
+use headwater_proto::v1;
+use headwater_proto::v1::consumer_service_server::ConsumerService;
+use tonic::{Request, Response, Status, Streaming};
+
+use super::fetched::{PartitionName, partition_data, wants_records};
+use super::transport::{self, Origin};
+use super::{Service, convert, subscribe};
+use crate::facade::{FetchEntry, FetchRequest};
+use crate::runtime::auth::{Action, Principal};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::RESPONSE_BYTES_DEFAULT;
+use crate::runtime::memory::HeldMemory;
+
+#[tonic::async_trait]
+impl ConsumerService for Service {
+    async fn fetch(
+        &self,
+        request: Request<v1::FetchRequest>,
+    ) -> Result<Response<v1::FetchResponse>, Status> {
+        let principal = self.principal(&request);
+        let deadline = transport::deadline(request.metadata());
+        let reader = Origin::of(&request).close_handle;
+        let request = request.into_inner();
+        convert::check_count("partitions", request.partitions.len())?;
+        let requested = convert::size("max_wait_ms", request.max_wait_ms, 0)?;
+        let wait = Duration::from_millis(requested as u64);
+        let fetch = FetchRequest {
+            bytes_min: convert::size("min_bytes", request.min_bytes, 0)?,
+            bytes_max: convert::size("max_bytes", request.max_bytes, RESPONSE_BYTES_DEFAULT)?,
+            wait: deadline.map_or(wait, |deadline| wait.min(deadline)),
+            decode_records: wants_records(request.encoding)?,
+            reader,
+            entries: request
+                .partitions
+                .iter()
+                .map(|entry| self.fetch_entry(&principal, entry))
+                .collect(),
+        };
+        let names: Vec<PartitionName> = request
+            .partitions
+            .into_iter()
+            .zip(&fetch.entries)
+            .map(|(requested, entry)| match entry {
+                Ok(entry) => PartitionName::from(&entry.partition),
+                Err(_) => PartitionName {
+                    topic: match self.broker.topic_name("topic", &requested.topic) {
+                        Ok(name) => name.to_string(),
+                        Err(_) => requested.topic,
+                    },
+                    topic_id: String::new(),
+                    partition: requested.partition,
+                },
+            })
+            .collect();
+        let (fetched, memory) = self.broker.fetch(fetch).await;
+        let partitions = fetched
+            .into_iter()
+            .zip(names)
+            .map(|(fetched, name)| {
+                if let Err(error) = &fetched.result {
+                    self.broker.observe_error(error);
+                }
+                partition_data(name, fetched)
+            })
+            .collect();
+        let held = HeldMemory::default();
+        held.hold(memory);
+        let mut response = Response::new(v1::FetchResponse { partitions });
+        response.extensions_mut().insert(held);
+        Ok(response)
+    }
+
+    type SubscribeStream =
+        Pin<Box<dyn Stream<Item = Result<v1::SubscribeResponse, Status>> + Send>>;
+
+    async fn subscribe(
+        &self,
+        request: Request<v1::SubscribeRequest>,
+    ) -> Result<Response<Self::SubscribeStream>, Status> {
+        let principal = self.principal(&request);
+        let reader = Origin::of(&request).close_handle;
+        let request = request.into_inner();
+        let held = HeldMemory::default();
+        let broker = self.broker.clone();
+        let stream = subscribe::start(broker, principal, reader, held.clone(), request).await?;
+        let mut response: Response<Self::SubscribeStream> = Response::new(Box::pin(stream));
+        response.extensions_mut().insert(held);
+        Ok(response)
+    }
+
+    type ConsumeStream = Empty<Result<v1::ConsumeResponse, Status>>;
+
+    /// Never called: `ZeroCopyRoutes` handles this method.
+    async fn consume(
+        &self,
+        _: Request<Streaming<v1::ConsumeRequest>>,
+    ) -> Result<Response<Self::ConsumeStream>, Status> {
+        Err(Status::unimplemented(
+            "Consume is served by a separate route",
+        ))
+    }
+}
+
+impl Service {
+    fn fetch_entry(
+        &self,
+        principal: &Principal,
+        entry: &v1::FetchPartition,
+    ) -> Result<FetchEntry, BrokerError> {
+        let v1::FetchPartition {
+            topic, partition, ..
+        } = entry;
+        let partition =
+            self.broker
+                .authorized_route(principal, Action::Consume, topic, *partition)?;
+        partition.check_topic(&entry.topic_id)?;
+        Ok(FetchEntry {
+            position: convert::position(entry.position)?,
+            leader_epoch: convert::leader_epoch(entry.leader_epoch)?,
+            bytes_max: convert::size("partitions.max_bytes", entry.max_bytes, usize::MAX)?,
+            partition,
+        })
+    }
+}

@@ -1,0 +1,247 @@
+//! A stream's read positions in its partitions, which are read round-robin.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use headwater_core::reason::Reason;
+use headwater_log::PartitionKey;
+use headwater_proto::v1;
+use headwater_record::Offset;
+use tokio::time::{Instant, sleep};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::fetched;
+use crate::facade::{Broker, FetchEntry, FetchRequest, FetchedPartition, Payload, Route};
+use crate::runtime::auth::Principal;
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::{LEADER_POLL_INTERVAL, LEADER_WAIT};
+use crate::runtime::memory::HeldMemory;
+use crate::runtime::net::CloseHandle;
+use crate::storage::partition::read::{Bounds, Position};
+use crate::storage::partition::wait::Waiter;
+
+/// The read position in one partition.
+pub(super) struct Cursor {
+    pub(super) partition: Route,
+    pub(super) next_offset: Offset,
+    /// The offset to stop at, if the stream is bounded.
+    pub(super) until: Option<Offset>,
+    /// The partition's offsets when it was last read.
+    bounds: Option<Bounds>,
+    /// While set, the cursor is idle. The task wakes the waiter when a remote or leaderless
+    /// partition should be read again.
+    wake_task: Option<AbortOnDropHandle<()>>,
+    /// The time since which the leader has been unknown.
+    leader_lost_since: Option<Instant>,
+}
+
+impl Cursor {
+    pub(super) fn new(partition: Route, next_offset: Offset, until: Option<Offset>) -> Cursor {
+        Cursor {
+            partition,
+            next_offset,
+            until,
+            bounds: None,
+            wake_task: None,
+            leader_lost_since: None,
+        }
+    }
+
+    pub(super) fn is_at_end(&self) -> bool {
+        self.until.is_some_and(|end| self.next_offset >= end)
+    }
+
+    /// Reports the cursor's position, without records.
+    pub(super) fn position_report(&self) -> v1::PartitionData {
+        let fetched = FetchedPartition {
+            bounds: self.partition.bounds().or(self.bounds),
+            next_offset: self.next_offset,
+            result: Ok(Payload::Batches(Bytes::new())),
+        };
+        fetched::partition_data((&self.partition).into(), fetched)
+    }
+
+    /// Whether there is something to read. Also true on an error, so that the read reports it.
+    fn may_have_data(&self) -> bool {
+        match &self.partition {
+            _ if self.wake_task.is_some() => false,
+            Route::Local(partition) => {
+                let bounds = partition.bounds();
+                bounds.map_or(true, |bounds| self.next_offset < bounds.high_watermark)
+            }
+            Route::Remote(_) => true,
+        }
+    }
+}
+
+/// A stream's cursors, keyed by stream-local numbers.
+#[derive(Default)]
+pub(super) struct Cursors {
+    cursors: BTreeMap<usize, Cursor>,
+    next_number: usize,
+    /// Round-robin queue of the cursors that may have data, so that none is starved.
+    ready: VecDeque<usize>,
+    /// Woken when one of the other cursors has data.
+    waiter: Arc<Waiter>,
+}
+
+impl Cursors {
+    pub(super) fn add(&mut self, cursor: Cursor) {
+        self.ready.push_back(self.next_number);
+        self.cursors.insert(self.next_number, cursor);
+        self.next_number += 1;
+    }
+
+    pub(super) fn iter(&self) -> impl ExactSizeIterator<Item = &Cursor> {
+        self.cursors.values()
+    }
+
+    pub(super) fn remove(&mut self, key: PartitionKey) -> Option<Cursor> {
+        let is_target = |(_, cursor): &(&usize, &Cursor)| cursor.partition.key() == key;
+        let number = *self.cursors.iter().find(is_target)?.0;
+        self.cursors.remove(&number)
+    }
+
+    pub(super) fn get_mut(&mut self, number: usize) -> &mut Cursor {
+        let cursor = self.cursors.get_mut(&number);
+        cursor.expect("the cursor number was just returned")
+    }
+
+    /// Waits for data in a partition that had none.
+    pub(super) async fn wait_for_data(&mut self) {
+        for number in self.waiter.updated().await {
+            if let Some(cursor) = self.cursors.get_mut(&number) {
+                cursor.wake_task = None;
+            }
+            self.ready.push_back(number);
+        }
+    }
+
+    /// Returns the next cursor that has data, round-robin. A cursor without data is registered with
+    /// the waiter, unless it has reached its end.
+    pub(super) fn next_ready(&mut self) -> Option<usize> {
+        while let Some(number) = self.ready.pop_front() {
+            let cursor = self.cursors.get(&number);
+            let Some(cursor) = cursor.filter(|cursor| !cursor.is_at_end()) else {
+                continue;
+            };
+            if !cursor.may_have_data() {
+                if let Route::Local(partition) = &cursor.partition {
+                    partition.handle.publisher.watch(&self.waiter, number);
+                }
+                // Check again: data that arrived before the registration wakes no waiter.
+                if !cursor.may_have_data() {
+                    continue;
+                }
+            }
+            self.ready.push_back(number);
+            return Some(number);
+        }
+        None
+    }
+}
+
+/// The read settings of a stream.
+pub(super) struct CursorReader {
+    pub(super) principal: Principal,
+    /// Whether to return plain records instead of batches.
+    pub(super) decode_records: bool,
+    pub(super) bytes_max: usize,
+    pub(super) close_handle: CloseHandle,
+    /// Memory held by in-flight messages.
+    pub(super) held: HeldMemory,
+}
+
+impl CursorReader {
+    /// Reads the available records at a cursor's position. Returns `None` if there are none, or
+    /// while the leader is being looked up.
+    pub(super) async fn read(
+        &self,
+        broker: &Arc<Broker>,
+        cursors: &mut Cursors,
+        number: usize,
+    ) -> Option<FetchedPartition> {
+        let waiter = cursors.waiter.clone();
+        let cursor = cursors.get_mut(number);
+        let entry = FetchEntry {
+            partition: cursor.partition.clone(),
+            position: Position::Offset(cursor.next_offset.to_i64()),
+            leader_epoch: None,
+            bytes_max: self.bytes_max,
+        };
+        let fetch = FetchRequest {
+            entries: vec![Ok(entry.clone())],
+            bytes_min: 0,
+            bytes_max: self.bytes_max,
+            wait: Duration::ZERO,
+            decode_records: self.decode_records,
+            reader: self.close_handle.clone(),
+        };
+        let (mut fetched, memory) = broker.fetch(fetch).await;
+        let mut fetched = fetched.pop().expect("one result per entry");
+        cursor.bounds = fetched.bounds.or(cursor.bounds);
+        match fetched.result {
+            Err(error) => {
+                let error = match &cursor.partition {
+                    Route::Local(partition) => broker.refine_offline_error(partition, error),
+                    Route::Remote(_) => error,
+                };
+                if self.waits_for_leader(broker, cursor, &error) {
+                    cursor.wake_task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
+                        sleep(LEADER_POLL_INTERVAL).await;
+                        waiter.wake(number);
+                    })));
+                    return None;
+                }
+                fetched.result = Err(error);
+            }
+            Ok(payload) => {
+                cursor.leader_lost_since = None;
+                let is_remote = matches!(cursor.partition, Route::Remote(_));
+                if is_remote && fetched.next_offset == cursor.next_offset {
+                    let task = tokio::spawn(wait(broker.clone(), entry, waiter, number));
+                    cursor.wake_task = Some(AbortOnDropHandle::new(task));
+                    return None;
+                }
+                fetched.result = Ok(payload);
+            }
+        }
+        self.held.hold(memory);
+        Some(fetched)
+    }
+
+    /// Whether to retry because leadership has moved or is about to; also updates the cursor's
+    /// route. A direct client gets the error instead.
+    fn waits_for_leader(&self, broker: &Broker, cursor: &mut Cursor, error: &BrokerError) -> bool {
+        let is_leader_change =
+            matches!(error.reason(), Reason::NotLeader | Reason::PartitionOffline);
+        if !is_leader_change || self.principal.is_direct() || !broker.can_forward() {
+            return false;
+        }
+        if let Some(route) = broker.route_by_key(&self.principal, cursor.partition.key()) {
+            cursor.partition = route;
+        }
+        cursor
+            .leader_lost_since
+            .get_or_insert_with(Instant::now)
+            .elapsed()
+            < LEADER_WAIT
+    }
+}
+
+/// Wakes the cursor once there are records after its position, or an error. The next read returns
+/// either.
+async fn wait(broker: Arc<Broker>, entry: FetchEntry, waiter: Arc<Waiter>, number: usize) {
+    let wait = FetchRequest {
+        entries: vec![Ok(entry)],
+        bytes_min: 1,
+        bytes_max: 1,
+        wait: broker.limits().fetch_wait_max,
+        decode_records: false,
+        reader: CloseHandle::default(),
+    };
+    drop(broker.fetch(wait).await);
+    waiter.wake(number);
+}

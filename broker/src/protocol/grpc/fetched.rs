@@ -1,0 +1,65 @@
+//! Converts fetch results to wire messages.
+
+use headwater_proto::v1;
+
+use super::{convert, status};
+use crate::facade::{FetchedPartition, Payload, Route};
+use crate::runtime::error::BrokerError;
+
+/// Whether the encoding requests plain records.
+pub(super) fn wants_records(wants_records: i32) -> Result<bool, BrokerError> {
+    match v1::Encoding::try_from(wants_records) {
+        Ok(v1::Encoding::Unspecified | v1::Encoding::Records) => Ok(true),
+        Ok(v1::Encoding::Batches) => Ok(false),
+        Err(_) => Err(BrokerError::invalid(
+            "encoding",
+            format!("{wants_records} is not in the range 0 to 2"),
+        )),
+    }
+}
+
+/// Identifies a partition in a response.
+pub(super) struct PartitionName {
+    pub(super) topic: String,
+    /// Empty if unknown.
+    pub(super) topic_id: String,
+    pub(super) partition: i32,
+}
+
+impl From<&Route> for PartitionName {
+    fn from(partition: &Route) -> PartitionName {
+        PartitionName {
+            topic: partition.topic().to_string(),
+            topic_id: partition.key().topic.to_string(),
+            partition: partition.key().index as i32,
+        }
+    }
+}
+
+/// Converts one partition's fetch result.
+pub(super) fn partition_data(name: PartitionName, fetched: FetchedPartition) -> v1::PartitionData {
+    let mut data = v1::PartitionData {
+        topic: name.topic,
+        topic_id: name.topic_id,
+        partition: name.partition,
+        next_offset: fetched.next_offset.to_i64(),
+        ..Default::default()
+    };
+    if let Some(bounds) = fetched.bounds {
+        data.log_start_offset = bounds.log_start.to_i64();
+        data.high_watermark = bounds.high_watermark.to_i64();
+        data.leader_epoch = bounds.leader_epoch.0 as i32;
+    }
+    match fetched.result {
+        Ok(Payload::Batches(batches)) => data.batches = batches,
+        Ok(Payload::Records(records)) => {
+            let number = name.partition as u32;
+            data.records = records
+                .into_iter()
+                .map(|stored| convert::record_to_wire(stored, number))
+                .collect();
+        }
+        Err(error) => data.error = Some(status::entry(&error)),
+    }
+    data
+}

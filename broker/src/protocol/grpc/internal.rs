@@ -1,0 +1,369 @@
+//! The internal listener. A caller with the cluster secret can query this broker's identity, make
+//! it form or join a cluster and, once it serves, call the public services.
+
+use std::future::Future;
+use std::sync::{Arc, OnceLock};
+
+use headwater_core::ids::ClusterId;
+use headwater_core::metadata::FEATURE_LEVEL;
+use headwater_core::reason::Reason;
+use headwater_proto::internal::v1;
+use headwater_proto::internal::v1::broker_service_server::{BrokerService, BrokerServiceServer};
+use headwater_proto::internal::v1::finding_service_server::FindingServiceServer;
+use headwater_proto::internal::v1::member_service_server::MemberServiceServer;
+use headwater_proto::internal::v1::peer_service_server::PeerServiceServer;
+use headwater_proto::internal::v1::quorum_service_server::QuorumServiceServer;
+use headwater_proto::internal::v1::replica_service_server::ReplicaServiceServer;
+use headwater_proto::v1::cluster_service_server::ClusterServiceServer;
+use headwater_proto::v1::consumer_service_server::ConsumerServiceServer;
+use headwater_proto::v1::tier_service_server::TierServiceServer;
+use headwater_proto::v1::topic_service_server::TopicServiceServer;
+use tokio::net::TcpListener;
+use tokio::sync::watch;
+use tokio_util::task::AbortOnDropHandle;
+use tonic::service::{InterceptorLayer, Routes};
+use tonic::transport::Server;
+use tonic::{Request, Response, Status};
+use tower::{Service as _, service_fn};
+use uuid::Uuid;
+
+use super::Service;
+use super::status::rejected;
+use super::zero_copy_routes::ZeroCopyRoutes;
+use crate::config::{KEYS, Key, Layers, Machine, RawConfig, Settings};
+use crate::facade::Broker;
+use crate::metadata::MetadataHandle;
+use crate::peer::finding_service::FindingServer;
+use crate::peer::forward::ForwardServer;
+use crate::peer::origin::Origin;
+use crate::peer::peer_service::Peer;
+use crate::peer::quorum_service::Quorum;
+use crate::peer::replica_service::ReplicaServer;
+use crate::peer::replication::Leaders;
+use crate::peer::rpc::ZeroCopyService;
+use crate::peer::{Peers, Traffic};
+use crate::runtime::auth::Principal;
+use crate::runtime::findings::Findings;
+use crate::runtime::lifecycle::{Admission, BrokerStatus, LifecycleHandle, Phase};
+use crate::runtime::limits::{
+    HTTP2_CONNECTION_WINDOW_BYTES, INTERNAL_CONNECTIONS_MAX, INTERNAL_REQUEST_BYTES_MAX,
+    INTERNAL_STREAM_WINDOW_BYTES, KEEPALIVE_INTERVAL, KEEPALIVE_TIMEOUT, QUORUM_REQUEST_BYTES_MAX,
+};
+use crate::runtime::net::{ConnectionLimit, Incoming};
+use crate::runtime::secret::Secret;
+
+/// The dependencies of the internal services. Each becomes available during startup.
+pub(crate) struct InternalDeps {
+    pub(crate) peers: Arc<Peers>,
+    /// Needed by the quorum service.
+    pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
+    /// Needed by the public services.
+    pub(crate) serving: watch::Receiver<Option<Serving>>,
+    /// Becomes `true` when the broker stops serving clients.
+    pub(crate) stopped_serving: watch::Receiver<bool>,
+}
+
+/// The parts of a serving broker that other brokers call.
+#[derive(Clone)]
+pub(crate) struct Serving {
+    pub(crate) broker: Arc<Broker>,
+    pub(crate) leaders: Arc<Leaders>,
+    pub(crate) findings: Findings,
+}
+
+/// Serves until `stopped` completes.
+pub(crate) async fn serve(
+    listener: TcpListener,
+    settings: Arc<Settings>,
+    secret: Arc<Secret>,
+    lifecycle: LifecycleHandle,
+    deps: InternalDeps,
+    stopped: impl Future<Output = ()>,
+) {
+    let InternalDeps {
+        peers,
+        metadata,
+        serving,
+        stopped_serving,
+    } = deps;
+    let limiter = ConnectionLimit::new(
+        INTERNAL_CONNECTIONS_MAX,
+        Default::default(),
+        Default::default(),
+    );
+    let growing = grow_with_cluster(limiter.clone(), metadata.clone());
+    let _growing = AbortOnDropHandle::new(tokio::spawn(growing));
+    let incoming = Incoming::new(listener, limiter);
+    let quorum_stopped = stopped_serving.clone();
+    let services: OnceLock<Routes> = OnceLock::new();
+    let services = Arc::new(services);
+    let public = service_fn(move |request: http::Request<_>| {
+        let serving = serving.borrow().clone();
+        let origin = request.extensions().get::<Origin>().zip(serving.as_ref());
+        let checked = origin.map_or(Ok(()), |(origin, Serving { broker, .. })| {
+            origin.check(broker.cluster_id(), &broker.image())
+        });
+        let make =
+            |serving| services.get_or_init(|| serving_routes(serving, stopped_serving.clone()));
+        let services = serving.map(|serving| make(serving).clone());
+        async move {
+            match checked.and_then(|()| services.ok_or_else(not_serving)) {
+                Ok(mut services) => services.call(request).await,
+                Err(status) => Ok(status.into_http()),
+            }
+        }
+    });
+    let peer = PeerServiceServer::new(Peer {
+        settings: settings.clone(),
+        metadata: metadata.clone(),
+    });
+    let broker_service = BrokerServiceServer::new(InternalService {
+        settings,
+        lifecycle,
+    })
+    .max_decoding_message_size(INTERNAL_REQUEST_BYTES_MAX);
+    let quorum = Quorum {
+        metadata,
+        peers,
+        stopped_serving: quorum_stopped,
+        warned_at: Default::default(),
+    };
+    let quorum =
+        QuorumServiceServer::new(quorum).max_decoding_message_size(QUORUM_REQUEST_BYTES_MAX);
+    let routes = Routes::new(broker_service)
+        .add_service(quorum)
+        .add_service(peer);
+    let routes = routes.into_axum_router().fallback_service(public);
+    let authenticate = InterceptorLayer::new(move |mut request: Request<()>| {
+        let principal = authenticate(&secret, request.metadata())?;
+        let origin = Origin::parse(request.metadata())?;
+        request.extensions_mut().insert(principal);
+        request.extensions_mut().insert(origin);
+        Ok(request)
+    });
+    let served = Server::builder()
+        .initial_stream_window_size(INTERNAL_STREAM_WINDOW_BYTES)
+        .initial_connection_window_size(HTTP2_CONNECTION_WINDOW_BYTES)
+        .http2_keepalive_interval(Some(KEEPALIVE_INTERVAL))
+        .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
+        .layer(authenticate)
+        .add_routes(Routes::from(routes))
+        .serve_with_incoming_shutdown(incoming, stopped)
+        .await;
+    if let Err(error) = served {
+        tracing::error!(%error, "the internal listener has failed");
+    }
+}
+
+/// Raises the connection limit as brokers join. Allows twice each broker's connections, because a
+/// broken connection counts until its keepalive fails.
+async fn grow_with_cluster(
+    limiter: ConnectionLimit,
+    mut metadata: watch::Receiver<Option<MetadataHandle>>,
+) {
+    let opened = metadata.wait_for(Option::is_some).await.ok();
+    let Some(metadata) = opened.and_then(|metadata| metadata.clone()) else {
+        return;
+    };
+    let (mut topology, mut admitted) = (metadata.watch_topology(), 0);
+    loop {
+        let brokers = metadata.image().brokers().count().max(admitted);
+        limiter.add((brokers - admitted) * 2 * Traffic::KINDS);
+        admitted = brokers;
+        if topology.changed().await.is_err() {
+            return;
+        }
+    }
+}
+
+/// Builds the services that are available once the broker serves.
+fn serving_routes(serving: Serving, stopped_serving: watch::Receiver<bool>) -> Routes {
+    let Serving {
+        broker,
+        leaders,
+        findings,
+    } = serving;
+    let forwarded = ForwardServer {
+        broker: broker.clone(),
+        stop_serving: stopped_serving,
+    };
+    let findings = FindingServer(findings);
+    let replicas = ReplicaServer(broker.clone());
+    let service = Service { broker };
+    let reads = ZeroCopyRoutes {
+        service: service.clone(),
+        generated: ConsumerServiceServer::new(service.clone()),
+    };
+    Routes::new(TopicServiceServer::new(service.clone()))
+        .add_service(reads)
+        .add_service(TierServiceServer::new(service.clone()))
+        .add_service(FindingServiceServer::new(findings))
+        .add_service(ReplicaServiceServer::new(replicas))
+        .add_service(MemberServiceServer::new(service.clone()))
+        .add_service(ZeroCopyService(forwarded))
+        .add_service(ZeroCopyService(leaders))
+        .add_service(ClusterServiceServer::new(service))
+}
+
+fn authenticate(
+    secret: &Secret,
+    metadata: &tonic::metadata::MetadataMap,
+) -> Result<Principal, Status> {
+    let text = |name| metadata.get(name).and_then(|value| value.to_str().ok());
+    let token = text("authorization").and_then(|value| value.strip_prefix("Bearer "));
+    if !token.is_some_and(|token| secret.matches(token)) {
+        let message =
+            "the internal listener needs the cluster's secret, as `authorization: Bearer`";
+        return Err(rejected(Reason::SecretWrong, message));
+    }
+    match text("headwater-role") {
+        Some("operator") => Ok(Principal::operator()),
+        Some("broker") => Ok(Principal::broker()),
+        _ => {
+            let message = "the internal listener needs `headwater-role`, operator or broker";
+            Err(rejected(Reason::RoleUnknown, message))
+        }
+    }
+}
+
+fn not_serving() -> Status {
+    let message = "this broker is still starting; GetBroker reports its state";
+    rejected(Reason::NotServing, message)
+}
+
+/// `BrokerService`.
+struct InternalService {
+    settings: Arc<Settings>,
+    lifecycle: LifecycleHandle,
+}
+
+#[tonic::async_trait]
+impl BrokerService for InternalService {
+    async fn get_broker(
+        &self,
+        _: Request<v1::GetBrokerRequest>,
+    ) -> Result<Response<v1::GetBrokerResponse>, Status> {
+        let BrokerStatus {
+            phase: current_phase,
+            cluster,
+            broker,
+        } = *self.lifecycle.status.borrow();
+        let state = match current_phase {
+            Phase::Unformed => v1::BrokerState::Unformed,
+            Phase::Opening => v1::BrokerState::Opening,
+            Phase::Serving => v1::BrokerState::Serving,
+            Phase::Draining => v1::BrokerState::Draining,
+        };
+        Ok(Response::new(v1::GetBrokerResponse {
+            state: state.into(),
+            node_name: self.settings.node_name.clone(),
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            feature_level_max: FEATURE_LEVEL as i32,
+            storage_id: self.lifecycle.storage.to_string(),
+            cluster_id: cluster.map(|id| id.to_string()).unwrap_or_default(),
+            broker_id: broker.map(|id| id.0 as i32),
+            disk_empty: self.lifecycle.disk_empty && cluster.is_none(),
+        }))
+    }
+
+    async fn form_cluster(
+        &self,
+        request: Request<v1::FormClusterRequest>,
+    ) -> Result<Response<v1::FormClusterResponse>, Status> {
+        let request = request.into_inner();
+        self.admit(&request.cluster_id, &request.storage_id, Admission::Form)
+            .await?;
+        let mut status_watch = self.lifecycle.status.clone();
+        let registered = status_watch.wait_for(|status| status.broker.is_some());
+        let registered = registered.await.map_err(|_| not_serving())?.broker;
+        let broker_id = registered.ok_or_else(not_serving)?.0 as i32;
+        Ok(Response::new(v1::FormClusterResponse { broker_id }))
+    }
+
+    async fn join_cluster(
+        &self,
+        request: Request<v1::JoinClusterRequest>,
+    ) -> Result<Response<v1::JoinClusterResponse>, Status> {
+        let request = request.into_inner();
+        if request.members.is_empty() {
+            return Err(rejected(
+                Reason::InvalidField,
+                "members: specify at least one address",
+            ));
+        }
+        let join = |_| Admission::Join(request.members);
+        self.admit(&request.cluster_id, &request.storage_id, join)
+            .await?;
+        Ok(Response::new(v1::JoinClusterResponse {}))
+    }
+
+    async fn check_configuration(
+        &self,
+        request: Request<v1::CheckConfigurationRequest>,
+    ) -> Result<Response<v1::CheckConfigurationResponse>, Status> {
+        let problems = match check(request.into_inner().yaml) {
+            Ok(_) => Vec::new(),
+            Err(error) => vec![error.to_string()],
+        };
+        Ok(Response::new(v1::CheckConfigurationResponse { problems }))
+    }
+}
+
+impl InternalService {
+    /// Requests that startup form or join a cluster, and waits until the data directory belongs to
+    /// it.
+    async fn admit(
+        &self,
+        cluster_id: &str,
+        storage_id: &str,
+        admission: impl FnOnce(ClusterId) -> Admission,
+    ) -> Result<(), Status> {
+        let uuid = |field: &str, text: &str| {
+            Uuid::parse_str(text).map_err(|_| {
+                let message = format!("{field}: `{text}` is not a UUID");
+                rejected(Reason::InvalidField, message)
+            })
+        };
+        let cluster = ClusterId(uuid("cluster_id", cluster_id)?);
+        let (storage, own_storage) = (uuid("storage_id", storage_id)?, self.lifecycle.storage);
+        if storage != own_storage.0 {
+            let message =
+                format!("storage_id: this data directory is {own_storage}, not {storage}");
+            return Err(rejected(Reason::WrongStorage, message));
+        }
+        let mut status_watch = self.lifecycle.status.clone();
+        let before = status_watch.borrow().cluster;
+        if before.is_none() && !self.lifecycle.disk_empty {
+            let message = "the data directory belongs to no cluster and is not empty; check \
+                           its contents, and start with an empty one";
+            return Err(rejected(Reason::DiskNotEmpty, message));
+        }
+        if before.is_none_or(|before| before == cluster) {
+            // If another admission is already pending, wait for its outcome.
+            let _ = self.lifecycle.admissions.try_send(admission(cluster));
+        }
+        let joined = status_watch.wait_for(|status| status.cluster.is_some());
+        let joined = joined.await.map_err(|_| not_serving())?.cluster;
+        if let Some(other) = joined.filter(|joined| *joined != cluster) {
+            let message = format!("cluster_id: this broker belongs to cluster {other}");
+            return Err(rejected(Reason::WrongCluster, message));
+        }
+        Ok(())
+    }
+}
+
+/// Validates a configuration file together with this process's environment variables, as a start
+/// would.
+fn check(yaml: String) -> anyhow::Result<Settings> {
+    let names = KEYS.iter().map(Key::variable);
+    let variables = names.filter_map(|name| std::env::var(&name).ok().map(|text| (name, text)));
+    let layers = Layers {
+        file: Some(("configuration".to_owned(), yaml)),
+        variables: variables.collect(),
+        flags: Vec::new(),
+    };
+    Ok(Settings::parse(
+        &RawConfig::read(&layers)?,
+        &Machine::detect()?,
+    )?)
+}

@@ -1,0 +1,111 @@
+//! `MemberService`.
+
+use std::collections::BTreeSet;
+
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{AdminState, Broker, Command, Image};
+use headwater_core::placement::Operation;
+use headwater_proto::internal::v1;
+use headwater_proto::internal::v1::change_members_request::Change;
+use headwater_proto::internal::v1::member_service_server::MemberService;
+use tonic::{Request, Response, Status};
+
+use super::Service;
+use super::operate::parse_broker_id;
+use crate::runtime::auth::Principal;
+use crate::runtime::error::BrokerError;
+
+#[tonic::async_trait]
+impl MemberService for Service {
+    async fn get_members(
+        &self,
+        request: Request<v1::GetMembersRequest>,
+    ) -> Result<Response<v1::GetMembersResponse>, Status> {
+        self.authorize_cluster(&request)?;
+        let leader = self.broker.quorum().leader;
+        Ok(Response::new(members(&self.broker.image(), leader)))
+    }
+
+    async fn change_members(
+        &self,
+        request: Request<v1::ChangeMembersRequest>,
+    ) -> Result<Response<v1::ChangeMembersResponse>, Status> {
+        let principal = self.principal(&request);
+        let change = request.into_inner().change;
+        let change = change.ok_or_else(|| BrokerError::invalid("change", "required"))?;
+        self.change(&principal, change).await?;
+        Ok(Response::new(v1::ChangeMembersResponse {}))
+    }
+}
+
+impl Service {
+    async fn change(&self, principal: &Principal, change: Change) -> Result<(), BrokerError> {
+        let id = |id| parse_broker_id("broker_id", id);
+        let command = |command| self.broker.propose_broker_command(principal, command);
+        let operation = match change {
+            Change::TakeToken(broker) => {
+                let (broker, time_ms) = (id(broker)?, self.broker.now().wall_ms);
+                return command(Command::TakeDisruptionToken { broker, time_ms }).await;
+            }
+            Change::ReturnToken(broker) => {
+                let broker = id(broker)?;
+                return command(Command::ReturnDisruptionToken { broker }).await;
+            }
+            Change::SetRack(v1::SetRack { broker_id, rack }) => {
+                let broker = id(broker_id)?;
+                return command(Command::SetRack { broker, rack }).await;
+            }
+            Change::ScaleIn(v1::ScaleIn { broker_ids }) => {
+                Operation::ScaleIn(broker_ids.into_iter().map(id).collect::<Result<_, _>>()?)
+            }
+            Change::Keep(broker) => Operation::Undrain(id(broker)?),
+            Change::Replace(replace) => Operation::Replace {
+                old: id(replace.broker_id)?,
+                new: replace.replacement_id.map(id).transpose()?,
+                accept_loss: false,
+            },
+            Change::Rebalance(rebalance) if rebalance.leaders_only => {
+                Operation::ElectPreferredLeaders
+            }
+            Change::Rebalance(_) => Operation::Rebalance,
+        };
+        self.broker
+            .start_operation(principal, operation, false)
+            .await?;
+        Ok(())
+    }
+}
+
+fn members(image: &Image, quorum_leader: Option<BrokerId>) -> v1::GetMembersResponse {
+    let mut assigned = BTreeSet::<BrokerId>::new();
+    let (mut syncing, mut unavailable) = (0, 0);
+    for topic in image.all_topics() {
+        for partition in &topic.partitions {
+            assigned.extend(partition.final_replicas());
+            let in_sync = partition.isr.len();
+            syncing +=
+                i32::from(!partition.moving_to.is_empty() || in_sync < partition.replicas.len());
+            unavailable +=
+                i32::from(partition.leader.is_none() || in_sync < topic.min_in_sync() as usize);
+        }
+    }
+    let member = |broker: &Broker| v1::Member {
+        broker_id: broker.id.0 as i32,
+        node_name: broker.node_name.clone(),
+        storage_id: broker.storage.to_string(),
+        rack: broker.rack.clone(),
+        fenced: broker.fenced,
+        leaving: broker.admin_state == AdminState::Leaving,
+        assigned: assigned.contains(&broker.id),
+    };
+    v1::GetMembersResponse {
+        members: image.brokers().map(member).collect(),
+        retired_storage_ids: image.retired_storage().map(|id| id.to_string()).collect(),
+        quorum_leader: quorum_leader.map(|leader| leader.0 as i32),
+        token_holder: image.disruption_token().map(|token| token.broker.0 as i32),
+        any_may_stop: image.may_any_broker_stop(),
+        partitions_syncing: syncing,
+        partitions_unavailable: unavailable,
+        leaders_displaced: image.displaced_leaders().count() as i32,
+    }
+}

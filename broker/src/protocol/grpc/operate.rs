@@ -1,0 +1,136 @@
+//! Converts administrative operations on brokers between wire messages and domain types.
+
+use headwater_core::ids::{BrokerId, TopicId};
+use headwater_core::metadata::{Image, ReplicaMove};
+use headwater_core::placement::{Operation, Plan, PlannedMove, successor};
+use headwater_log::PartitionKey;
+use headwater_proto::v1;
+use tonic::Request;
+
+use super::{Service, convert};
+use crate::runtime::auth::{Action, Principal};
+use crate::runtime::error::BrokerError;
+
+impl Service {
+    /// Starts an operation on one broker.
+    pub(super) async fn operate_on(
+        &self,
+        principal: &Principal,
+        operation: fn(BrokerId) -> Operation,
+        broker_id: i32,
+        validate_only: bool,
+    ) -> Result<Option<v1::Plan>, BrokerError> {
+        let operation = operation(parse_broker_id("broker_id", broker_id)?);
+        self.operate(principal, operation, validate_only).await
+    }
+
+    pub(super) async fn operate(
+        &self,
+        principal: &Principal,
+        operation: Operation,
+        validate_only: bool,
+    ) -> Result<Option<v1::Plan>, BrokerError> {
+        let planned = self
+            .broker
+            .start_operation(principal, operation, validate_only);
+        Ok(Some(plan_to_wire(&planned.await?, &self.broker.image())))
+    }
+
+    pub(super) async fn replace(
+        &self,
+        request: Request<v1::ReplaceBrokerRequest>,
+    ) -> Result<v1::ReplaceBrokerResponse, BrokerError> {
+        let principal = self.principal(&request);
+        let request = request.into_inner();
+        let old = parse_broker_id("broker_id", request.broker_id)?;
+        let new = match request.replacement_id {
+            0 => successor(&self.broker.image(), old),
+            id => Some(parse_broker_id("replacement_id", id)?),
+        };
+        let operation = Operation::Replace {
+            old,
+            new,
+            accept_loss: request.accept_loss,
+        };
+        let plan = self.operate(&principal, operation, request.validate_only);
+        Ok(v1::ReplaceBrokerResponse {
+            plan: plan.await?,
+            replacement_id: new.map_or(0, |new| new.0 as i32),
+        })
+    }
+
+    pub(super) async fn start_partition_move(
+        &self,
+        request: Request<v1::MovePartitionRequest>,
+    ) -> Result<v1::MovePartitionResponse, BrokerError> {
+        let principal = self.principal(&request);
+        let request = request.into_inner();
+        let replicas = request
+            .replicas
+            .iter()
+            .map(|id| parse_broker_id("replicas", *id));
+        let operation = Operation::Move(ReplicaMove {
+            partition: self.partition(&principal, &request.topic, request.partition)?,
+            replicas: replicas.collect::<Result<_, _>>()?,
+        });
+        let plan = self.operate(&principal, operation, request.validate_only);
+        Ok(v1::MovePartitionResponse { plan: plan.await? })
+    }
+
+    fn partition(
+        &self,
+        principal: &Principal,
+        topic: &str,
+        partition: i32,
+    ) -> Result<PartitionKey, BrokerError> {
+        self.broker
+            .partition_key(principal, Action::Administer, topic, partition)
+    }
+
+    pub(super) async fn elect(
+        &self,
+        request: Request<v1::ElectLeaderRequest>,
+    ) -> Result<v1::ElectLeaderResponse, BrokerError> {
+        let principal = self.principal(&request);
+        let request = request.into_inner();
+        if !request.accept_loss {
+            let message = "records missing on this replica will be lost; set this field to confirm";
+            return Err(BrokerError::invalid("accept_loss", message));
+        }
+        let operation = Operation::ElectUncleanLeader {
+            partition: self.partition(&principal, &request.topic, request.partition)?,
+            broker: parse_broker_id("broker_id", request.broker_id)?,
+        };
+        let plan = self.operate(&principal, operation, request.validate_only);
+        Ok(v1::ElectLeaderResponse { plan: plan.await? })
+    }
+}
+
+/// Parses a broker id in a request field.
+pub(super) fn parse_broker_id(field: &str, id: i32) -> Result<BrokerId, BrokerError> {
+    match u32::try_from(id) {
+        Ok(id) if id > 0 => Ok(BrokerId(id)),
+        _ => Err(BrokerError::invalid(
+            field,
+            format!("{id} is not a broker id"),
+        )),
+    }
+}
+
+fn plan_to_wire(plan: &Plan, image: &Image) -> v1::Plan {
+    let leader = |leader: Option<BrokerId>| leader.map_or(-1, |leader| leader.0 as i32);
+    let move_to_wire = |planned: &PlannedMove| {
+        let topic = image.topic_by_id(TopicId(planned.partition.topic))?;
+        Some(v1::PartitionMove {
+            topic: topic.name.to_string(),
+            partition: planned.partition.index as i32,
+            replicas_before: convert::broker_ids(&planned.before.replicas),
+            replicas_after: convert::broker_ids(&planned.after.replicas),
+            leader_before: leader(planned.before.leader),
+            leader_after: leader(planned.after.leader),
+        })
+    };
+    v1::Plan {
+        moves: plan.moves.iter().filter_map(move_to_wire).collect(),
+    }
+}

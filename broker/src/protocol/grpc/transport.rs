@@ -1,0 +1,235 @@
+//! Transport concerns of calls: deadlines, latency metrics and the memory of in-flight responses.
+
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::{Duration, Instant};
+
+use bytes::Bytes;
+use http_body::{Body, Frame, SizeHint};
+use tonic::Status;
+use tonic::metadata::MetadataMap;
+use tonic::transport::server::Connected;
+use tower::{Layer, Service};
+
+use super::status;
+use crate::runtime::limits::DEADLINE_MARGIN;
+use crate::runtime::memory::HeldMemory;
+use crate::runtime::metrics::Metrics;
+use crate::runtime::net::{CloseHandle, Connection};
+
+/// The unary methods, for which the time until the response starts is measured.
+const TIMED_METHODS: [&str; 24] = [
+    "/Produce",
+    "/InitProducer",
+    "/Fetch",
+    "/CreateTopic",
+    "/GetTopic",
+    "/ListTopics",
+    "/UpdateTopic",
+    "/DeleteTopic",
+    "/ListPartitions",
+    "/ListOffsets",
+    "/DeleteRecords",
+    "/GetCluster",
+    "/ListBrokers",
+    "/GetMetadata",
+    "/GetHealth",
+    "/GetTierStatus",
+    "/ListGroups",
+    "/GetGroup",
+    "/DeleteGroup",
+    "/FetchOffsets",
+    "/CommitOffsets",
+    "/DeleteOffsets",
+    "/ResetOffsets",
+    "/Check",
+];
+
+/// Returns the caller's timeout, less a margin for delivering the response.
+pub(super) fn deadline(metadata: &MetadataMap) -> Option<Duration> {
+    let text = metadata.get("grpc-timeout")?.to_str().ok()?;
+    let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
+    let count: u64 = digits.parse().ok()?;
+    let timeout = match unit {
+        "H" => Duration::from_secs(count.checked_mul(3600)?),
+        "M" => Duration::from_secs(count.checked_mul(60)?),
+        "S" => Duration::from_secs(count),
+        "m" => Duration::from_millis(count),
+        "u" => Duration::from_micros(count),
+        "n" => Duration::from_nanos(count),
+        _ => return None,
+    };
+    Some(timeout.saturating_sub(DEADLINE_MARGIN.max(timeout / 10)))
+}
+
+/// The connection on which a call arrived.
+#[derive(Clone, Default)]
+pub(crate) struct Origin {
+    pub(super) address: Option<SocketAddr>,
+    /// Closes the connection.
+    pub(super) close_handle: CloseHandle,
+}
+
+impl Origin {
+    pub(super) fn of<T>(request: &tonic::Request<T>) -> Origin {
+        request
+            .extensions()
+            .get::<Origin>()
+            .cloned()
+            .unwrap_or_default()
+    }
+}
+
+impl Connected for Connection {
+    type ConnectInfo = Origin;
+
+    fn connect_info(&self) -> Origin {
+        Origin {
+            address: self.peer_address(),
+            close_handle: self.close_handle.clone(),
+        }
+    }
+}
+
+/// Measures call latency, and ties a response's [`HeldMemory`] to the lifetime of its bytes.
+#[derive(Clone)]
+pub(super) struct ResponseLayer {
+    pub(super) metrics: Metrics,
+}
+
+impl<S> Layer<S> for ResponseLayer {
+    type Service = ResponseService<S>;
+
+    fn layer(&self, inner: S) -> ResponseService<S> {
+        ResponseService {
+            inner,
+            metrics: self.metrics.clone(),
+        }
+    }
+}
+
+/// See [`ResponseLayer`].
+#[derive(Clone)]
+pub(super) struct ResponseService<S> {
+    inner: S,
+    metrics: Metrics,
+}
+
+impl<S, Q, B> Service<http::Request<Q>> for ResponseService<S>
+where
+    S: Service<http::Request<Q>, Response = http::Response<B>>,
+    S::Future: Send + 'static,
+{
+    type Response = http::Response<HoldBody<B>>;
+    type Error = S::Error;
+    type Future = Pin<Box<dyn Future<Output = Result<Self::Response, S::Error>> + Send>>;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), S::Error>> {
+        self.inner.poll_ready(context)
+    }
+
+    fn call(&mut self, request: http::Request<Q>) -> Self::Future {
+        let method = TIMED_METHODS
+            .iter()
+            .find(|method| request.uri().path().ends_with(*method));
+        let (metrics, started) = (self.metrics.clone(), Instant::now());
+        let response = self.inner.call(request);
+        Box::pin(async move {
+            let mut response = response.await?;
+            if let Some(method) = method {
+                metrics.observe_request(method.trim_start_matches('/'), started.elapsed());
+            }
+            // Generated servers report undecodable requests without a reason; add one.
+            if let Some(status) = Status::from_header_map(response.headers()) {
+                *response.headers_mut() = status::from_decode_error(status)
+                    .into_http::<()>()
+                    .into_parts()
+                    .0
+                    .headers;
+            }
+            let held = response.extensions_mut().remove::<HeldMemory>();
+            Ok(response.map(|inner| HoldBody { inner, held }))
+        })
+    }
+}
+
+/// A response body whose bytes hold their memory reservation.
+pub(super) struct HoldBody<B> {
+    inner: B,
+    held: Option<HeldMemory>,
+}
+
+impl<B: Body<Data = Bytes> + Unpin> Body for HoldBody<B> {
+    type Data = Bytes;
+    type Error = B::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, B::Error>>> {
+        let frame = Pin::new(&mut self.inner).poll_frame(context);
+        let Some(held) = &self.held else {
+            return frame;
+        };
+        if frame.is_pending() {
+            held.release();
+        }
+        frame.map_ok(|frame| frame.map_data(|bytes| held.attach(bytes)))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.inner.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.inner.size_hint()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures::{FutureExt as _, future, stream};
+    use std::task::ready;
+
+    use headwater_proto::framing::Sending;
+    use headwater_proto::v1::SubscribeResponse;
+    use tokio::sync::mpsc;
+
+    use super::*;
+    use crate::runtime::memory::{Memory, MemoryLimit, MemoryNeeds, MemorySplit};
+
+    #[test]
+    fn only_a_messages_bytes_hold_its_memory() {
+        let limit = MemoryLimit {
+            bytes: 1 << 30,
+            source: crate::runtime::memory::LimitSource::Setting,
+        };
+        let memory = MemorySplit::divide(&limit, &MemoryNeeds::default()).unwrap();
+        let memory = Memory::new(&memory, false).responses;
+        let held = HeldMemory::default();
+        let (sender, mut receiver) = mpsc::unbounded_channel::<()>();
+        let responses = stream::poll_fn(|context| {
+            let received = ready!(receiver.poll_recv(context));
+            Poll::Ready(received.map(|()| Ok(SubscribeResponse::default())))
+        });
+        let mut body = HoldBody {
+            inner: Sending::answer(responses),
+            held: Some(held.clone()),
+        };
+        let mut next = || {
+            let frame = future::poll_fn(|context| Pin::new(&mut body).poll_frame(context));
+            let frame: Option<Option<Result<Frame<Bytes>, Status>>> = frame.now_or_never();
+            frame.map(|frame| frame.unwrap().unwrap().into_data().unwrap())
+        };
+        for bytes in [40, 30] {
+            held.hold(memory.take(bytes).1);
+            sender.send(()).unwrap();
+            let sent = next().unwrap();
+            assert!(next().is_none(), "it waits for the next message");
+            assert_eq!(memory.used_bytes(), bytes);
+            drop(sent);
+            assert_eq!(memory.used_bytes(), 0);
+        }
+    }
+}

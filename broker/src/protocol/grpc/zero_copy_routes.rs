@@ -1,0 +1,120 @@
+//! Serves the methods that carry batches without the generated servers, which copy each message
+//! once more.
+
+use std::convert::Infallible;
+use std::task::{Context, Poll};
+
+use futures::future::BoxFuture;
+use futures::{FutureExt as _, Stream, stream as streams};
+use headwater_proto::framing::{Check, Receiving};
+use headwater_proto::v1::consumer_service_server::ConsumerService as _;
+use headwater_proto::v1::producer_service_server::ProducerService as _;
+use prost::Message;
+use tonic::body::Body;
+use tonic::server::NamedService;
+use tonic::{Request, Response, Status};
+
+use super::transport::Origin;
+use super::{Service, consume, element_limits, status, stream};
+use crate::peer::rpc::into_http_response;
+use crate::runtime::limits::{READ_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX};
+use crate::runtime::memory::HeldMemory;
+
+/// Wraps a generated server, and passes all other methods to it.
+#[derive(Clone)]
+pub(super) struct ZeroCopyRoutes<S> {
+    pub(super) service: Service,
+    pub(super) generated: S,
+}
+
+impl<S: NamedService> NamedService for ZeroCopyRoutes<S> {
+    const NAME: &'static str = S::NAME;
+}
+
+impl<S> tower::Service<http::Request<Body>> for ZeroCopyRoutes<S>
+where
+    S: tower::Service<http::Request<Body>, Response = http::Response<Body>, Error = Infallible>,
+    S::Future: Send + 'static,
+{
+    type Response = http::Response<Body>;
+    type Error = Infallible;
+    type Future = BoxFuture<'static, Result<http::Response<Body>, Infallible>>;
+
+    fn poll_ready(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        self.generated.poll_ready(context)
+    }
+
+    fn call(&mut self, request: http::Request<Body>) -> Self::Future {
+        let service = self.service.clone();
+        match request.uri().path() {
+            "/headwater.v1.ProducerService/Produce" => async move {
+                let request =
+                    single_request(request, REQUEST_BYTES_MAX, element_limits::check_produce);
+                let produced = async { service.produce(request.await?).await };
+                Ok(into_http_response(produced.await.map(single_response)))
+            }
+            .boxed(),
+            "/headwater.v1.ProducerService/ProduceStream" => async move {
+                let request = Request::from_http(request);
+                let principal = service.principal(&request);
+                let requests = Receiving::new(request.into_inner(), REQUEST_BYTES_MAX)
+                    .with_check(element_limits::check_produce_stream);
+                let responses = stream::run(service.broker, principal, requests);
+                Ok(into_http_response(Ok(Response::new(Box::pin(responses)))))
+            }
+            .boxed(),
+            "/headwater.v1.ConsumerService/Subscribe" => async move {
+                let request = single_request(
+                    request,
+                    READ_REQUEST_BYTES_MAX,
+                    element_limits::check_subscribe,
+                );
+                let responses = async { service.subscribe(request.await?).await };
+                Ok(into_http_response(responses.await))
+            }
+            .boxed(),
+            "/headwater.v1.ConsumerService/Consume" => async move {
+                let request = Request::from_http(request);
+                let origin = Origin::of(&request);
+                let principal = service.principal(&request);
+                let requests = Receiving::new(request.into_inner(), READ_REQUEST_BYTES_MAX)
+                    .with_check(element_limits::check_consume);
+                let held = HeldMemory::default();
+                let responses =
+                    consume::run(service.broker, principal, origin, held.clone(), requests);
+                let mut response = Response::new(Box::pin(responses));
+                response.extensions_mut().insert(held);
+                Ok(into_http_response(Ok(response)))
+            }
+            .boxed(),
+            "/headwater.v1.ConsumerService/Fetch" => async move {
+                let request =
+                    single_request(request, READ_REQUEST_BYTES_MAX, element_limits::check_fetch);
+                let fetched = async { service.fetch(request.await?).await };
+                Ok(into_http_response(fetched.await.map(single_response)))
+            }
+            .boxed(),
+            _ => self.generated.call(request).boxed(),
+        }
+    }
+}
+
+/// Reads the single request message of a unary or server-streaming call.
+async fn single_request<M: Message + Default>(
+    request: http::Request<Body>,
+    bytes_max: usize,
+    check: Check,
+) -> Result<Request<M>, Status> {
+    let (metadata, extensions, body) = Request::from_http(request).into_parts();
+    let mut messages = Receiving::new(body, bytes_max).with_check(check);
+    let message = messages
+        .message()
+        .await
+        .map_err(status::from_decode_error)?
+        .ok_or_else(|| Status::internal("the call has no request"))?;
+    Ok(Request::from_parts(metadata, extensions, message))
+}
+
+fn single_response<M>(response: Response<M>) -> Response<impl Stream<Item = Result<M, Status>>> {
+    response.map(|message| streams::iter([Ok(message)]))
+}

@@ -1,0 +1,62 @@
+//! Lists of brokers in requests and responses.
+
+use headwater_core::ids::BrokerId;
+use headwater_kafka::messages::create_topics::CreatableReplicaAssignment;
+
+use super::Caller;
+use crate::runtime::error::BrokerError;
+
+pub(super) fn broker_ids(brokers: &[BrokerId]) -> Vec<i32> {
+    brokers.iter().map(|broker| broker.0 as i32).collect()
+}
+
+/// Parses the replicas of one partition. The metadata validates the rest.
+pub(super) fn replicas(ids: &[i32]) -> Result<Vec<BrokerId>, BrokerError> {
+    if ids.is_empty() {
+        return Err(BrokerError::invalid(
+            "assignments",
+            "name at least one broker for each partition",
+        ));
+    }
+    let parse = |id: &i32| {
+        let unknown = |_| BrokerError::invalid("assignments", format!("{id} is not a broker id"));
+        u32::try_from(*id).map(BrokerId).map_err(unknown)
+    };
+    ids.iter().map(parse).collect()
+}
+
+/// Parses the replicas of new partitions. `None` leaves placement to the cluster, which also
+/// applies if a client sees the cluster as one broker and names only that one.
+pub(super) fn of_new_partitions(
+    caller: &Caller,
+    lists: &[&[i32]],
+) -> Result<Option<Vec<Vec<BrokerId>>>, BrokerError> {
+    let whole_cluster = [caller.node_id()];
+    if caller.is_proxied() && !lists.is_empty() && lists.iter().all(|ids| *ids == whole_cluster) {
+        return Ok(None);
+    }
+    lists
+        .iter()
+        .map(|ids| replicas(ids))
+        .collect::<Result<_, _>>()
+        .map(Some)
+}
+
+/// Returns a new topic's replica lists in partition order.
+pub(super) fn by_index(
+    assignments: &[CreatableReplicaAssignment],
+) -> Result<Vec<&[i32]>, BrokerError> {
+    let mut sorted: Vec<_> = assignments.iter().collect();
+    sorted.sort_by_key(|assignment| assignment.partition_index);
+    if (0..)
+        .zip(&sorted)
+        .any(|(index, it)| it.partition_index != index)
+    {
+        let message = format!(
+            "name each partition from 0 to {} once",
+            assignments.len() - 1
+        );
+        return Err(BrokerError::invalid("assignments", message));
+    }
+    Ok(sorted.iter().map(|it| it.broker_ids.as_slice()).collect())
+}

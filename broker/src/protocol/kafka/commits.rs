@@ -1,0 +1,437 @@
+//! Committed offsets: `OffsetCommit`, `OffsetFetch` and `OffsetDelete`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use headwater_core::group::{CommittedOffset, Progress, Rejection};
+use headwater_core::ids::TopicId;
+use headwater_core::metadata::Image;
+use headwater_kafka::messages::offset_commit::{
+    OffsetCommitRequestPartition, OffsetCommitResponsePartition, OffsetCommitResponseTopic,
+};
+use headwater_kafka::messages::offset_delete::{
+    OffsetDeleteResponsePartition, OffsetDeleteResponseTopic,
+};
+use headwater_kafka::messages::offset_fetch::{
+    OffsetFetchRequestTopics, OffsetFetchResponseGroup, OffsetFetchResponsePartition,
+    OffsetFetchResponsePartitions, OffsetFetchResponseTopic, OffsetFetchResponseTopics,
+};
+use headwater_kafka::messages::{
+    OffsetCommitRequest, OffsetCommitResponse, OffsetDeleteRequest, OffsetDeleteResponse,
+    OffsetFetchRequest, OffsetFetchResponse,
+};
+use headwater_kafka::{ErrorCode, Str};
+use headwater_log::PartitionKey;
+use headwater_record::Offset;
+
+use super::error::{code, coordinator_code};
+use super::fetch::epoch;
+use super::group_ids::member;
+use super::{Caller, distinct, names};
+use crate::runtime::auth::Action;
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::read::Position;
+
+/// First OffsetFetch version that queries several groups at once.
+const MULTI_GROUP_SINCE: i16 = 8;
+/// Earlier OffsetFetch responses have error codes only for partitions.
+const GROUP_ERROR_SINCE: i16 = 2;
+/// Earlier OffsetCommit responses report a missing group as a wrong generation.
+const GROUP_NOT_FOUND_SINCE: i16 = 9;
+
+/// Commits offsets. Each partition has its own result.
+pub(super) async fn commit(
+    caller: &Caller,
+    version: i16,
+    request: OffsetCommitRequest,
+) -> OffsetCommitResponse {
+    let image = caller.broker.image();
+    let mut checked = CheckedPartitions::default();
+    for requested in &request.topics {
+        for partition in &requested.partitions {
+            let key = partition_key(
+                caller,
+                &image,
+                Action::Consume,
+                &requested.name,
+                partition.partition_index,
+            );
+            checked.add(caller, key.map(|key| (key, offset(partition))));
+        }
+    }
+    let offsets = std::mem::take(&mut checked.accepted);
+    // Kafka does not call the coordinator if none of the partitions exists.
+    let results = if offsets.is_empty() {
+        Ok(Vec::new())
+    } else {
+        store(caller, version, &request, offsets).await
+    };
+    let mut codes = checked.codes(caller, results);
+    let topics = request
+        .topics
+        .into_iter()
+        .filter(|requested| !requested.partitions.is_empty())
+        .map(|requested| {
+            let partitions =
+                requested
+                    .partitions
+                    .iter()
+                    .map(|partition| OffsetCommitResponsePartition {
+                        partition_index: partition.partition_index,
+                        error_code: codes.next().unwrap_or_default(),
+                    });
+            OffsetCommitResponseTopic {
+                partitions: partitions.collect(),
+                name: requested.name,
+            }
+        });
+    OffsetCommitResponse {
+        topics: topics.collect(),
+        ..Default::default()
+    }
+}
+
+/// Returns a result for each offset, or the error code for all of them.
+async fn store(
+    caller: &Caller,
+    version: i16,
+    request: &OffsetCommitRequest,
+    offsets: Vec<(PartitionKey, CommittedOffset)>,
+) -> Result<Vec<Result<(), Rejection>>, i16> {
+    let (broker, principal) = (&caller.broker, &caller.principal);
+    let to_code = |error: BrokerError| coordinator_code(caller, &error);
+    let group = caller.group(&request.group_id).map_err(to_code)?;
+    let generation = request.generation_id_or_member_epoch;
+    // Tools and consumers that assign partitions themselves have no generation. They may commit while the group is empty.
+    if generation < 0 {
+        let set = broker.set_group_offsets(principal, &group, offsets.clone());
+        match set.await {
+            Err(error) if code(&error) == ErrorCode::NonEmptyGroup => {}
+            results => return results.map_err(to_code),
+        }
+    }
+    let instance = request.group_instance_id.as_deref();
+    let by = member(&request.member_id, instance, generation);
+    let error = match broker.commit_classic(principal, &group, by, offsets).await {
+        Ok(results) => return Ok(results),
+        Err(error) => error,
+    };
+    let is_missing = code(&error) == ErrorCode::UnknownMemberId && {
+        let described = broker.describe_group(principal, &group).await;
+        described.is_err_and(|error| code(&error) == ErrorCode::GroupIdNotFound)
+    };
+    Err(match is_missing {
+        true if version >= GROUP_NOT_FOUND_SINCE => ErrorCode::GroupIdNotFound.into(),
+        true => ErrorCode::IllegalGeneration.into(),
+        false => to_code(error),
+    })
+}
+
+/// The partitions of a request, some of which are rejected before the coordinator is called.
+struct CheckedPartitions<T> {
+    /// An error code for each partition; `None` for those passed to the coordinator.
+    codes: Vec<Option<i16>>,
+    accepted: Vec<T>,
+}
+
+impl<T> Default for CheckedPartitions<T> {
+    fn default() -> CheckedPartitions<T> {
+        CheckedPartitions {
+            codes: Vec::new(),
+            accepted: Vec::new(),
+        }
+    }
+}
+
+impl<T> CheckedPartitions<T> {
+    fn add(&mut self, caller: &Caller, result: Result<T, BrokerError>) {
+        self.codes.push(match result {
+            Ok(accepted) => {
+                self.accepted.push(accepted);
+                None
+            }
+            Err(error) => Some(coordinator_code(caller, &error)),
+        });
+    }
+
+    /// Merges in the coordinator's results for the accepted partitions. Returns a code for each
+    /// partition, in order.
+    fn codes(
+        self,
+        caller: &Caller,
+        results: Result<Vec<Result<(), Rejection>>, i16>,
+    ) -> impl Iterator<Item = i16> + use<T> {
+        let code = |result: Result<(), Rejection>| {
+            result
+                .err()
+                .map_or(0, |rejection| coordinator_code(caller, &rejection.into()))
+        };
+        let (results, request_code) = match results {
+            Ok(results) => (results.into_iter().map(code).collect(), 0),
+            Err(code) => (Vec::new(), code),
+        };
+        let mut results = results.into_iter();
+        self.codes
+            .into_iter()
+            .map(move |code| code.or_else(|| results.next()).unwrap_or(request_code))
+    }
+}
+
+/// Deletes offsets. Each partition has its own result.
+pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> OffsetDeleteResponse {
+    let image = caller.broker.image();
+    let mut checked = CheckedPartitions::default();
+    for requested in &request.topics {
+        for partition in &requested.partitions {
+            let key = partition_key(
+                caller,
+                &image,
+                Action::Consume,
+                &requested.name,
+                partition.partition_index,
+            );
+            checked.add(caller, key);
+        }
+    }
+    let partitions = std::mem::take(&mut checked.accepted);
+    let deleted = async {
+        let (broker, principal) = (&caller.broker, &caller.principal);
+        let group = caller.named_group(&request.group_id)?;
+        broker
+            .delete_group_offsets(principal, &group, partitions)
+            .await
+    };
+    let mut codes = match deleted.await {
+        Ok(results) => checked.codes(caller, Ok(results)),
+        // Clients expect group-level errors only in this field.
+        Err(error) => {
+            return OffsetDeleteResponse {
+                error_code: coordinator_code(caller, &error),
+                ..Default::default()
+            };
+        }
+    };
+    let topics = request
+        .topics
+        .into_iter()
+        .filter(|requested| !requested.partitions.is_empty())
+        .map(|requested| {
+            let partitions =
+                requested
+                    .partitions
+                    .iter()
+                    .map(|partition| OffsetDeleteResponsePartition {
+                        partition_index: partition.partition_index,
+                        error_code: codes.next().unwrap_or_default(),
+                    });
+            OffsetDeleteResponseTopic {
+                partitions: partitions.collect(),
+                name: requested.name,
+            }
+        });
+    OffsetDeleteResponse {
+        topics: topics.collect(),
+        ..Default::default()
+    }
+}
+
+/// Fetches committed offsets.
+pub(super) async fn fetch(
+    caller: &Caller,
+    version: i16,
+    request: OffsetFetchRequest,
+) -> OffsetFetchResponse {
+    if version >= MULTI_GROUP_SINCE {
+        let mut groups = Vec::new();
+        for group in distinct(request.groups, |group| group.group_id.clone()) {
+            groups.push(fetch_group(caller, version, group.group_id, group.topics).await);
+        }
+        return OffsetFetchResponse {
+            groups,
+            ..Default::default()
+        };
+    }
+    let topics = request.topics.map(|topics| {
+        topics
+            .into_iter()
+            .map(|topic| OffsetFetchRequestTopics {
+                name: topic.name,
+                partition_indexes: topic.partition_indexes,
+            })
+            .collect()
+    });
+    let progress = fetch_group(caller, version, request.group_id, topics).await;
+    let topics = progress.topics.into_iter().map(|topic| {
+        let partitions =
+            topic
+                .partitions
+                .into_iter()
+                .map(|partition| OffsetFetchResponsePartition {
+                    partition_index: partition.partition_index,
+                    committed_offset: partition.committed_offset,
+                    committed_leader_epoch: partition.committed_leader_epoch,
+                    metadata: partition.metadata,
+                    error_code: partition.error_code,
+                });
+        OffsetFetchResponseTopic {
+            name: topic.name,
+            partitions: partitions.collect(),
+        }
+    });
+    OffsetFetchResponse {
+        topics: topics.collect(),
+        error_code: progress.error_code,
+        ..Default::default()
+    }
+}
+
+/// Fetches one group's offsets in the requested partitions, or in all that have an offset.
+async fn fetch_group(
+    caller: &Caller,
+    version: i16,
+    group_id: Str,
+    mut topics: Option<Vec<OffsetFetchRequestTopics>>,
+) -> OffsetFetchResponseGroup {
+    let mut seen = BTreeSet::new();
+    for topic in topics.iter_mut().flatten() {
+        let is_new = |index: &i32| seen.insert((topic.name.clone(), *index));
+        topic.partition_indexes.retain(is_new);
+    }
+    let image = caller.broker.image();
+    // Kafka does not check whether a partition exists.
+    let key = |topic: &OffsetFetchRequestTopics, index| {
+        partition_key(caller, &image, Action::Describe, &topic.name, index).ok()
+    };
+    let requested = topics.as_ref().map(|topics| {
+        topics
+            .iter()
+            .flat_map(|topic| {
+                topic
+                    .partition_indexes
+                    .iter()
+                    .filter_map(|index| key(topic, *index))
+            })
+            .collect()
+    });
+    let committed_offsets = async {
+        let group = caller.group(&group_id)?;
+        let (broker, principal) = (&caller.broker, &caller.principal);
+        broker.group_offsets(principal, &group, requested).await
+    };
+    let (offsets, error_code) = match committed_offsets.await {
+        Ok(offsets) => (offsets, 0),
+        Err(error) if code(&error) == ErrorCode::GroupIdNotFound => (Vec::new(), 0),
+        Err(error) if version < GROUP_ERROR_SINCE => (Vec::new(), coordinator_code(caller, &error)),
+        Err(error) => {
+            return OffsetFetchResponseGroup {
+                group_id,
+                error_code: coordinator_code(caller, &error),
+                ..Default::default()
+            };
+        }
+    };
+    let mut committed_offsets = BTreeMap::new();
+    for (key, progress) in offsets {
+        match progress {
+            Progress::Committed(committed) => committed_offsets.insert(key, committed),
+            // Otherwise a consumer that starts at the log end would skip the records written before
+            // it discovered the partition.
+            Progress::NewPartition => {
+                committed_offsets.insert(key, log_start(caller, &image, key).await)
+            }
+            Progress::NoOffset => None,
+        };
+    }
+    let topics = match topics {
+        Some(topics) => topics
+            .into_iter()
+            .map(|topic| {
+                let indexes = topic.partition_indexes.iter();
+                let partitions = indexes.map(|index| {
+                    let key = key(&topic, *index);
+                    OffsetFetchResponsePartitions {
+                        error_code,
+                        ..offset_to_wire(*index, key.and_then(|key| committed_offsets.get(&key)))
+                    }
+                });
+                OffsetFetchResponseTopics {
+                    partitions: partitions.collect(),
+                    name: topic.name,
+                }
+            })
+            .collect(),
+        None => {
+            let mut topics: BTreeMap<String, Vec<_>> = BTreeMap::new();
+            for (key, committed) in &committed_offsets {
+                if let Some(topic) = image.topic_by_id(TopicId(key.topic)) {
+                    let entry = offset_to_wire(key.index as i32, Some(committed));
+                    let name = names::to_kafka(caller, &topic.name);
+                    topics.entry(name).or_default().push(entry);
+                }
+            }
+            topics
+                .into_iter()
+                .map(|(name, partitions)| OffsetFetchResponseTopics {
+                    name: name.into(),
+                    partitions,
+                })
+                .collect()
+        }
+    };
+    OffsetFetchResponseGroup {
+        group_id,
+        topics,
+        ..Default::default()
+    }
+}
+
+/// Returns a partition's log start offset from its local or remote leader. Falls back to 0, where a
+/// new partition starts.
+async fn log_start(caller: &Caller, image: &Image, key: PartitionKey) -> CommittedOffset {
+    let broker = &caller.broker;
+    let start = async {
+        let topic = image.topic_by_id(TopicId(key.topic))?;
+        let principal = caller.principal.clone().with_direct(false);
+        let route = broker.route_for(&principal, topic, key.index as i32).ok()?;
+        broker.resolve_at(&route, Position::Earliest).await.ok()
+    };
+    CommittedOffset::at(start.await.map_or(Offset::ZERO, |start| start.offset))
+}
+
+/// Converts a committed offset; -1 if there is none.
+fn offset_to_wire(
+    partition_index: i32,
+    committed: Option<&CommittedOffset>,
+) -> OffsetFetchResponsePartitions {
+    let leader_epoch = committed.and_then(|committed| committed.leader_epoch);
+    let metadata = committed.map_or("", |committed| &committed.metadata);
+    OffsetFetchResponsePartitions {
+        partition_index,
+        committed_offset: committed.map_or(-1, |it| it.sentinel.unwrap_or(it.offset.to_i64())),
+        committed_leader_epoch: leader_epoch.map_or(-1, |epoch| epoch.0 as i32),
+        metadata: Some(metadata.to_owned().into()),
+        ..Default::default()
+    }
+}
+
+fn partition_key(
+    caller: &Caller,
+    image: &Image,
+    action: Action,
+    topic: &str,
+    partition: i32,
+) -> Result<PartitionKey, BrokerError> {
+    let (broker, principal) = (&caller.broker, &caller.principal);
+    let topic = names::from_kafka(caller, image, topic)?;
+    broker.partition_key(principal, action, topic.as_str(), partition)
+}
+
+fn offset(partition: &OffsetCommitRequestPartition) -> CommittedOffset {
+    let offset = Offset::from_i64(partition.committed_offset);
+    let metadata = partition.committed_metadata.as_deref();
+    CommittedOffset {
+        offset: offset.unwrap_or_default(),
+        leader_epoch: epoch(partition.committed_leader_epoch),
+        metadata: metadata.unwrap_or_default().into(),
+        sentinel: offset.is_none().then_some(partition.committed_offset),
+    }
+}

@@ -1,0 +1,147 @@
+//! The broker settings that Kafka tools look for, with this broker's effective values.
+
+use headwater_core::group::limits::{MEMBERS_MAX, METADATA_BYTES_MAX, SESSION_TIMEOUT_MS};
+use headwater_core::limits::{GROUPS_TOPIC_PARTITIONS, REPLICA_LAG_MS_MAX};
+use headwater_core::metadata::KAFKA_KEYS;
+use headwater_kafka::messages::describe_configs::DescribeConfigsResourceResult;
+
+use super::entry::{Source, Type, entry};
+use super::topic::Defaults;
+use crate::protocol::kafka::Caller;
+use crate::runtime::limits::KAFKA_IDLE_MAX;
+
+const HOUR_MS: u64 = 3_600_000;
+
+/// Returns all settings of this broker, sorted by name.
+pub(super) fn of_broker(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
+    let mut entries = topic_defaults(caller);
+    entries.extend(identity(caller));
+    entries.extend(topics(caller));
+    entries.extend(groups(caller));
+    entries.extend(limits(caller));
+    entries.sort_by(|a, b| a.name.cmp(&b.name));
+    entries
+}
+
+/// Returns the settings that Kafka keeps cluster-wide.
+pub(super) fn of_cluster(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
+    let mut entries = topic_defaults(caller);
+    entries.retain(|entry| entry.config_source == Source::Cluster as i8);
+    for entry in &mut entries {
+        entry.synonyms.truncate(1);
+    }
+    entries
+}
+
+fn topic_defaults(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
+    let image = caller.broker.image();
+    let two_in_sync = image.default_min_in_sync_is_two(image.default_replication_factor());
+    let defaults = Defaults::new(caller, two_in_sync);
+    KAFKA_KEYS
+        .iter()
+        .filter_map(|key| {
+            let entry = entry(key.broker_key?, key.syntax.into(), defaults.synonyms(key));
+            Some(read_only(entry))
+        })
+        .collect()
+}
+
+/// Builds an entry. A value that differs from Kafka's default is reported as explicitly configured.
+fn setting(
+    name: &'static str,
+    kind: Type,
+    value: impl ToString,
+    default: Option<&str>,
+) -> DescribeConfigsResourceResult {
+    let value = Some(value.to_string()).filter(|value| Some(&**value) != default);
+    let configured = value.map(|value| Source::Broker.synonym(name, value));
+    let default = default.map(|value| Source::Default.synonym(name, value.to_owned()));
+    let synonyms = configured.into_iter().chain(default).collect();
+    read_only(entry(name, kind, synonyms))
+}
+
+fn null(name: &'static str, kind: Type) -> DescribeConfigsResourceResult {
+    read_only(entry(name, kind, Vec::new()))
+}
+
+fn read_only(entry: DescribeConfigsResourceResult) -> DescribeConfigsResourceResult {
+    DescribeConfigsResourceResult {
+        read_only: true,
+        ..entry
+    }
+}
+
+#[rustfmt::skip]
+fn identity(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
+    let (id, image) = (caller.broker.id(), caller.broker.image());
+    let rack = image.broker(id).map(|registration| &registration.rack).filter(|rack| !rack.is_empty());
+    let settings = &caller.settings;
+    vec![
+        setting("authorizer.class.name", Type::String, "", Some("")),
+        setting("broker.id", Type::Int, caller.node_id(), Some("-1")),
+        match rack {
+            Some(rack) => setting("broker.rack", Type::String, rack, None),
+            None => null("broker.rack", Type::String),
+        },
+        setting("controlled.shutdown.enable", Type::Boolean, true, Some("true")),
+        setting("log.dirs", Type::List, settings.data_dir.display(), None),
+        setting("node.id", Type::Int, caller.node_id(), None),
+        setting("process.roles", Type::List, "broker,controller", None),
+        setting("remote.log.storage.system.enable", Type::Boolean, settings.tier.is_some(), Some("false")),
+    ]
+}
+
+#[rustfmt::skip]
+fn topics(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
+    let (broker, image) = (&caller.broker, caller.broker.image());
+    let settings = &caller.settings;
+    let config = image.default_config(&settings.topics.effective());
+    let retention_hours = config.retention_ms.bound().map_or(-1, |ms| ms.div_ceil(HOUR_MS) as i64);
+    let check_interval_ms = settings.storage.retention_check_interval.as_millis();
+    vec![
+        setting("auto.create.topics.enable", Type::Boolean, settings.topics.auto_create, Some("true")),
+        setting("auto.leader.rebalance.enable", Type::Boolean, settings.reclaim_leadership, Some("true")),
+        setting("default.replication.factor", Type::Int, image.default_replication_factor(), Some("1")),
+        setting("delete.topic.enable", Type::Boolean, true, Some("true")),
+        setting("log.cleaner.enable", Type::Boolean, false, Some("true")),
+        setting("log.retention.check.interval.ms", Type::Long, check_interval_ms, Some("300000")),
+        setting("log.retention.hours", Type::Int, retention_hours, Some("168")),
+        null("log.retention.minutes", Type::Int),
+        setting("log.roll.hours", Type::Int, config.segment_ms.div_ceil(HOUR_MS), Some("168")),
+        setting("log.roll.jitter.hours", Type::Int, 0, Some("0")),
+        setting("num.partitions", Type::Int, broker.default_partitions(), Some("1")),
+        setting("replica.lag.time.max.ms", Type::Long, REPLICA_LAG_MS_MAX, Some("30000")),
+    ]
+}
+
+#[rustfmt::skip]
+fn groups(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
+    let (settings, image) = (&caller.settings, caller.broker.image());
+    let topic = image.groups_topic().and_then(|id| image.topic_by_id(id));
+    let factor = topic.map_or(image.default_replication_factor(), |topic| topic.replication_factor);
+    let delay_ms = settings.first_rebalance_delay.as_millis();
+    let retention_minutes = settings.offsets_retention.as_secs().div_ceil(60);
+    vec![
+        setting("group.coordinator.rebalance.protocols", Type::List, "classic", Some("classic,consumer,streams")),
+        setting("group.initial.rebalance.delay.ms", Type::Int, delay_ms, Some("3000")),
+        setting("group.max.session.timeout.ms", Type::Int, SESSION_TIMEOUT_MS.end(), Some("1800000")),
+        setting("group.max.size", Type::Int, MEMBERS_MAX, Some("2147483647")),
+        setting("group.min.session.timeout.ms", Type::Int, SESSION_TIMEOUT_MS.start(), Some("6000")),
+        setting("offset.metadata.max.bytes", Type::Int, METADATA_BYTES_MAX, Some("4096")),
+        setting("offsets.retention.minutes", Type::Int, retention_minutes, Some("10080")),
+        setting("offsets.topic.num.partitions", Type::Int, GROUPS_TOPIC_PARTITIONS, Some("50")),
+        setting("offsets.topic.replication.factor", Type::Short, factor, Some("3")),
+    ]
+}
+
+#[rustfmt::skip]
+fn limits(caller: &Caller) -> Vec<DescribeConfigsResourceResult> {
+    let settings = &caller.settings;
+    let request_bytes_max = settings.memory.kafka_produce_bytes_max();
+    vec![
+        setting("connections.max.idle.ms", Type::Long, KAFKA_IDLE_MAX.as_millis(), Some("600000")),
+        setting("fetch.max.bytes", Type::Int, settings.limits.fetch_bytes_max, Some("57671680")),
+        setting("max.connections", Type::Int, settings.limits.connections_max, Some("2147483647")),
+        setting("socket.request.max.bytes", Type::Int, request_bytes_max, Some("104857600")),
+    ]
+}

@@ -1,0 +1,102 @@
+//! The settings of a topic, and their defaults.
+
+use headwater_core::metadata::{
+    EffectiveConfig, KAFKA_KEYS, KafkaKey, Retention, Topic, TopicConfig,
+};
+use headwater_kafka::messages::describe_configs::{
+    DescribeConfigsResourceResult, DescribeConfigsSynonym,
+};
+
+use super::entry::{Source, entry};
+use crate::protocol::kafka::Caller;
+
+/// Broker settings that are null in Kafka unless they are configured.
+const NULL_BY_DEFAULT: [&str; 4] = [
+    "log.flush.interval.ms",
+    "log.retention.ms",
+    "log.roll.jitter.ms",
+    "log.roll.ms",
+];
+
+/// The values that apply to a topic without overrides.
+pub(super) struct Defaults {
+    configured: TopicConfig,
+    built_in: TopicConfig,
+    min_in_sync: u32,
+}
+
+impl Defaults {
+    /// `two_in_sync` is whether the cluster requires a minimum ISR of two.
+    pub(super) fn new(caller: &Caller, two_in_sync: bool) -> Defaults {
+        let settings = &caller.settings;
+        let convert = |config: EffectiveConfig| match settings.tier {
+            Some(_) => config.into(),
+            None => TopicConfig::from(EffectiveConfig {
+                tiering: false,
+                local_retention_ms: Retention::Unbounded,
+                local_retention_bytes: Retention::Unbounded,
+                ..config
+            }),
+        };
+        let image = caller.broker.image();
+        Defaults {
+            configured: convert(image.default_config(&settings.topics.effective())),
+            built_in: convert(EffectiveConfig::default()),
+            min_in_sync: 1 + u32::from(two_in_sync),
+        }
+    }
+
+    /// Returns the values of the key's broker setting, in order of precedence.
+    pub(super) fn synonyms(&self, key: &KafkaKey) -> Vec<DescribeConfigsSynonym> {
+        let Some(name) = key.broker_key else {
+            return Vec::new();
+        };
+        let (configured, built_in) = (value(&self.configured, key), value(&self.built_in, key));
+        let first = match name {
+            // Kafka also keeps this one as a cluster-wide default.
+            "min.insync.replicas" => {
+                Some(Source::Cluster.synonym(name, self.min_in_sync.to_string()))
+            }
+            _ if configured == built_in => None,
+            _ => configured.map(|value| Source::Broker.synonym(name, value)),
+        };
+        let last = built_in
+            .filter(|_| !NULL_BY_DEFAULT.contains(&name))
+            .map(|value| Source::Default.synonym(name, value));
+        first.into_iter().chain(last).collect()
+    }
+}
+
+fn value(defaults: &TopicConfig, key: &KafkaKey) -> Option<String> {
+    let fixed = || key.default.map(str::to_owned);
+    defaults.kafka_value(key).or_else(fixed)
+}
+
+/// Describes all settings of a topic.
+pub(in crate::protocol::kafka) fn of_topic(
+    caller: &Caller,
+    topic: &Topic,
+) -> impl Iterator<Item = DescribeConfigsResourceResult> {
+    let defaults = Defaults::new(caller, topic.default_min_in_sync_is_two);
+    let mut config = topic.config.clone();
+    // The native setting may be true without a tier, and has no effect then.
+    let has_tier = caller.settings.tier.is_some();
+    config.tiering = config.tiering.filter(|tiering| has_tier || !tiering);
+    KAFKA_KEYS.iter().filter_map(move |key| {
+        let topic_value = config
+            .kafka_value(key)
+            .map(|value| Source::Topic.synonym(key.name, value));
+        let synonyms = topic_value
+            .into_iter()
+            .chain(defaults.synonyms(key))
+            .collect();
+        let mut entry = entry(key.name, key.syntax.into(), synonyms);
+        if entry.value.is_none() {
+            entry.value = Some(value(&defaults.configured, key)?.into());
+        }
+        if let Some(setting) = key.setting() {
+            entry.documentation = Some(setting.help.into());
+        }
+        Some(entry)
+    })
+}

@@ -1,0 +1,311 @@
+//! Serves one client connection: reads requests and writes their responses in the same order.
+//!
+//! Produce requests are pipelined: batches are appended on arrival and acknowledged later, so a
+//! producer never waits for a sync before it sends the next one. All other requests are served one
+//! at a time, as in Kafka.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::{Bytes, BytesMut};
+use bytes_utils::SegmentedBuf;
+use headwater_kafka::messages::ProduceRequest;
+use headwater_kafka::{
+    CodecError, FrameError, HEAD_BYTES, Request, RequestError, RequestHeader, frame_bytes,
+};
+use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::tcp::{ReadHalf, WriteHalf};
+use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc};
+use tokio::time::timeout;
+
+use super::address::Address;
+use super::reply::{HeldResponse, Pending, Reply};
+use super::{Caller, produce, request};
+use crate::config::Settings;
+use crate::facade::Broker;
+use crate::peer::contact::Contact;
+use crate::runtime::auth::Principal;
+use crate::runtime::limits::{
+    KAFKA_IDLE_MAX, KAFKA_ISOLATED_IDLE_MAX, KAFKA_RESPONSES_WAITING_MAX, KAFKA_STALL_MAX,
+    KAFKA_UNRESERVED_BYTES, REQUEST_BYTES_MAX,
+};
+use crate::runtime::net::{Connection, KAFKA_LISTENER};
+
+/// An error that makes the broker close a connection.
+#[derive(Debug, thiserror::Error)]
+enum ConnectionError {
+    #[error(transparent)]
+    Connection(#[from] io::Error),
+    #[error(transparent)]
+    Frame(#[from] FrameError),
+    #[error(transparent)]
+    Request(#[from] RequestError),
+    #[error("cannot encode a response: {0}")]
+    Encode(#[from] CodecError),
+    #[error("the rest of a request did not arrive within {} s", .0.as_secs())]
+    Stalled(Duration),
+    #[error("the client did not read a response within {} s", .0.as_secs())]
+    Unread(Duration),
+}
+
+/// An undecoded request, with its memory reservation if it is large.
+struct Frame {
+    bytes: Bytes,
+    memory: Option<OwnedSemaphorePermit>,
+}
+
+/// A request with many batches. Each batch keeps the whole buffer alive, so the memory is released
+/// with the last one.
+struct LargeFrame {
+    frame: BytesMut,
+    _memory: Option<OwnedSemaphorePermit>,
+}
+
+impl AsRef<[u8]> for LargeFrame {
+    fn as_ref(&self) -> &[u8] {
+        &self.frame
+    }
+}
+
+/// Serves one client until it disconnects or violates the protocol.
+pub(super) async fn serve(
+    broker: Arc<Broker>,
+    settings: Arc<Settings>,
+    mut connection: Connection,
+) {
+    let Ok(local_address) = connection.local_address() else {
+        return;
+    };
+    let client = connection.peer_address();
+    let close_handle = connection.close_handle.clone();
+    let image = broker.image();
+    let registration = image.broker(broker.id());
+    let registered =
+        registration.and_then(|registration| registration.addresses.get(KAFKA_LISTENER));
+    let listen = &settings.listen;
+    let is_proxy = Address::is_proxy(listen, local_address, registered.map(String::as_str));
+    let caller = Caller {
+        address: Address::for_client(listen, local_address),
+        is_proxy,
+        principal: Principal::anonymous().with_direct(!is_proxy),
+        client,
+        close_handle: close_handle.clone(),
+        pipelines: Arc::default(),
+        fetched: Notify::new(),
+        broker,
+        settings,
+    };
+    let (read, write) = connection.split();
+    let (responses, pending_responses) = mpsc::channel(KAFKA_RESPONSES_WAITING_MAX);
+    let exchange = async {
+        tokio::try_join!(
+            receive(&caller, read, responses),
+            send(write, pending_responses)
+        )
+    };
+    let ended = tokio::select! {
+        ended = exchange => ended,
+        () = close_handle.wait() => return,
+        () = idle_while_isolated(&caller) => return,
+    };
+    match ended {
+        Ok(_) | Err(ConnectionError::Connection(_)) => {}
+        Err(broken) => {
+            let client = client.map(tracing::field::display);
+            tracing::warn!(client, %broken, "closed a Kafka client's connection");
+        }
+    }
+}
+
+/// Resolves when the client should try another broker. Kafka's protocol cannot mark metadata as
+/// stale, but clients refresh theirs after a disconnect. A client that still receives records is
+/// kept, because this broker may be the only one left.
+async fn idle_while_isolated(caller: &Caller) {
+    let mut contact = caller.broker.contact();
+    loop {
+        drop(contact.wait_for(|it| *it == Contact::Isolated).await);
+        let fetched = timeout(KAFKA_ISOLATED_IDLE_MAX, caller.fetched.notified()).await;
+        if fetched.is_err() && *contact.borrow() == Contact::Isolated {
+            return;
+        }
+    }
+}
+
+/// Reads requests until the client disconnects or the broker starts shutting down.
+async fn receive(
+    caller: &Caller,
+    mut read: ReadHalf<'_>,
+    responses: mpsc::Sender<(RequestHeader, Pending)>,
+) -> Result<(), ConnectionError> {
+    let mut draining = caller.broker.draining();
+    loop {
+        let frame = tokio::select! {
+            frame = next_frame(caller, &mut read) => frame?,
+            _ = draining.wait_for(|draining| *draining) => None,
+        };
+        let Some(Frame { bytes, memory }) = frame else {
+            return Ok(());
+        };
+        let frame_bytes = bytes.len();
+        let (mut header, request) = Request::read(bytes)?;
+        let pending: Pending = match request {
+            Request::Produce(mut request) => {
+                if frame_bytes > KAFKA_UNRESERVED_BYTES {
+                    detach(&mut header, &mut request);
+                }
+                let memory = match memory {
+                    Some(memory) => memory,
+                    None => caller.broker.reserve_request(frame_bytes).await,
+                };
+                Box::pin(produce::append(caller, header.version, request, memory).await)
+            }
+            request => {
+                // These responses reserve no memory, so wait for an empty queue: they must not pile
+                // up for a client that does not read.
+                let response = async {
+                    drop(responses.reserve_many(KAFKA_RESPONSES_WAITING_MAX).await);
+                    request::dispatch(caller, &header, request).await
+                };
+                let response = tokio::select! {
+                    response = response => response,
+                    () = wait_for_close(&mut read) => return Ok(()),
+                };
+                Box::pin(std::future::ready(Reply::Respond(Box::new(response))))
+            }
+        };
+        if responses.send((header, pending)).await.is_err() {
+            return Ok(());
+        }
+    }
+}
+
+/// Copies the strings that live until the response is sent. As slices, they would keep the request's buffer alive.
+fn detach(header: &mut RequestHeader, request: &mut ProduceRequest) {
+    let names = request.topic_data.iter_mut().map(|topic| &mut topic.name);
+    for text in names.chain(&mut header.client_id) {
+        *text = text.to_string().into();
+    }
+}
+
+/// Reads the next request. Returns `None` if the client has disconnected or has been idle too long.
+async fn next_frame(
+    caller: &Caller,
+    read: &mut ReadHalf<'_>,
+) -> Result<Option<Frame>, ConnectionError> {
+    let mut head = [0; HEAD_BYTES];
+    match timeout(KAFKA_IDLE_MAX, read.read_exact(&mut head)).await {
+        Err(_) => return Ok(None),
+        Ok(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(None),
+        Ok(done) => done?,
+    };
+    let bytes = frame_bytes(head, caller.settings.memory.kafka_produce_bytes_max())?;
+    let mut frame = BytesMut::with_capacity(bytes.min(KAFKA_UNRESERVED_BYTES));
+    frame.extend_from_slice(&head[size_of::<i32>()..]);
+    fill(
+        &mut *read,
+        &mut frame,
+        bytes.min(KAFKA_UNRESERVED_BYTES),
+        KAFKA_STALL_MAX,
+    )
+    .await?;
+    let memory = if bytes > KAFKA_UNRESERVED_BYTES {
+        let mut memory = caller.broker.reserve_request(bytes).await;
+        frame.reserve(bytes - frame.len());
+        fill(read, &mut frame, bytes, KAFKA_STALL_MAX).await?;
+        if bytes > REQUEST_BYTES_MAX {
+            let permits = memory.split(memory.num_permits());
+            return Ok(Some(Frame {
+                bytes: Bytes::from_owner(LargeFrame {
+                    frame,
+                    _memory: permits,
+                }),
+                memory: Some(memory),
+            }));
+        }
+        Some(memory)
+    } else {
+        None
+    };
+    Ok(Some(Frame {
+        bytes: frame.freeze(),
+        memory,
+    }))
+}
+
+/// Reads until `frame` holds `bytes` bytes. The time limit covers all of them, so that a slow
+/// sender cannot hold memory indefinitely.
+async fn fill(
+    read: impl AsyncRead + Unpin,
+    frame: &mut BytesMut,
+    bytes: usize,
+    time_limit: Duration,
+) -> Result<(), ConnectionError> {
+    let mut rest = read.take((bytes - frame.len()) as u64);
+    let filled = async {
+        while frame.len() < bytes {
+            if rest.read_buf(frame).await? == 0 {
+                return Err(io::Error::from(io::ErrorKind::UnexpectedEof));
+            }
+        }
+        Ok(())
+    };
+    let filled = timeout(time_limit, filled).await;
+    Ok(filled.map_err(|_| ConnectionError::Stalled(time_limit))??)
+}
+
+/// Resolves when the client closes the connection. That cannot be detected while unread data is
+/// pending.
+async fn wait_for_close(read: &mut ReadHalf<'_>) {
+    if let Ok(1..) = read.peek(&mut [0]).await {
+        std::future::pending().await
+    }
+}
+
+/// Sends responses in request order.
+async fn send(
+    mut write: WriteHalf<'_>,
+    mut pending_responses: mpsc::Receiver<(RequestHeader, Pending)>,
+) -> Result<(), ConnectionError> {
+    while let Some((header, pending)) = pending_responses.recv().await {
+        match pending.await {
+            Reply::Respond(response) => {
+                let HeldResponse { response, memory } = *response;
+                let mut parts: SegmentedBuf<Bytes> = response.write(&header)?.into_iter().collect();
+                timeout(KAFKA_IDLE_MAX, write.write_all_buf(&mut parts))
+                    .await
+                    .map_err(|_| ConnectionError::Unread(KAFKA_IDLE_MAX))??;
+                drop(memory);
+            }
+            Reply::NoResponse => {}
+            Reply::Close => return Err(io::Error::from(io::ErrorKind::Other).into()),
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_request_that_trickles_in_times_out() {
+        let (mut client, server) = tokio::io::duplex(64);
+        tokio::spawn(async move {
+            while client.write_u8(0).await.is_ok() {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        });
+        let filled = fill(
+            server,
+            &mut BytesMut::new(),
+            1_000,
+            Duration::from_millis(200),
+        )
+        .await;
+        assert!(
+            matches!(filled, Err(ConnectionError::Stalled(_))),
+            "{filled:?}"
+        );
+    }
+}

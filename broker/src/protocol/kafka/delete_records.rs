@@ -1,0 +1,78 @@
+//! `DeleteRecords`: advances log start offsets.
+
+use std::collections::BTreeMap;
+
+use headwater_core::metadata::CleanupPolicy;
+use headwater_kafka::messages::delete_records::{
+    DeleteRecordsPartitionResult, DeleteRecordsTopicResult,
+};
+use headwater_kafka::messages::{DeleteRecordsRequest, DeleteRecordsResponse};
+use headwater_kafka::{ErrorCode, Str};
+use headwater_record::Offset;
+
+use super::error::to_failure_or_unknown_topic;
+use super::{Caller, names, settings};
+use crate::runtime::auth::Action;
+use crate::runtime::error::BrokerError;
+
+const HIGH_WATERMARK: i64 = -1;
+
+pub(super) async fn delete(
+    caller: &Caller,
+    request: DeleteRecordsRequest,
+) -> DeleteRecordsResponse {
+    // The last entry for a partition wins.
+    let mut offsets: BTreeMap<Str, BTreeMap<i32, i64>> = BTreeMap::new();
+    for topic in request.topics {
+        for partition in topic.partitions {
+            let topic_offsets = offsets.entry(topic.name.clone()).or_default();
+            topic_offsets.insert(partition.partition_index, partition.offset);
+        }
+    }
+    let mut topics = Vec::new();
+    for (name, offsets) in offsets {
+        let mut partitions = Vec::new();
+        for (partition_index, offset) in offsets {
+            let deleted = delete_one(caller, &name, partition_index, offset).await;
+            partitions.push(DeleteRecordsPartitionResult {
+                partition_index,
+                low_watermark: deleted.map_or(-1, Offset::to_i64),
+                error_code: deleted.err().unwrap_or(0),
+            });
+        }
+        topics.push(DeleteRecordsTopicResult { name, partitions });
+    }
+    DeleteRecordsResponse {
+        topics,
+        ..Default::default()
+    }
+}
+
+/// Returns the new log start, or an error code.
+async fn delete_one(
+    caller: &Caller,
+    name: &str,
+    partition: i32,
+    offset: i64,
+) -> Result<Offset, i16> {
+    let (broker, principal, image) = (&caller.broker, &caller.principal, caller.broker.image());
+    let code = |error: BrokerError| to_failure_or_unknown_topic(caller, &error).0;
+    let topic = names::topic(caller, &image, Action::Administer, name).map_err(code)?;
+    broker
+        .route_for(principal, topic, partition)
+        .map_err(code)?;
+    // Connect and Streams keep their state in compacted topics.
+    let has_no_policy =
+        settings::override_value(&topic.config, "cleanup.policy").is_some_and(|it| it.is_empty());
+    if broker.effective(topic).cleanup_policy == CleanupPolicy::Compact && !has_no_policy {
+        return Err(ErrorCode::PolicyViolation.into());
+    }
+    let before = Offset::from_i64(offset);
+    if before.is_none() && offset != HIGH_WATERMARK {
+        return Err(ErrorCode::OffsetOutOfRange.into());
+    }
+    broker
+        .delete_records(principal, topic.name.as_str(), partition, before)
+        .await
+        .map_err(code)
+}

@@ -1,0 +1,63 @@
+//! Group, member and instance ids from requests.
+//!
+//! Kafka has no limits for them. An id that is invalid here is replaced with one that no member
+//! has, so that the coordinator returns the same error as Kafka.
+
+use headwater_core::group::classic::{Caller as Member, GenerationId};
+use headwater_core::group::{GroupKey, InstanceId, MemberId};
+use headwater_kafka::Str;
+
+use super::Caller;
+use crate::runtime::error::BrokerError;
+
+/// Real member ids end in a UUID, and clients allow no parentheses in instance ids.
+const UNKNOWN: &str = "(unknown)";
+const EMPTY: &str = "(empty)";
+
+impl Caller {
+    /// Kafka has no namespaces, so a group is in the default one.
+    pub(super) fn group(&self, name: &str) -> Result<GroupKey, BrokerError> {
+        self.broker.kafka_group_key("", name)
+    }
+
+    /// Parses a group id for the APIs in which Kafka rejects an empty one.
+    pub(super) fn named_group(&self, name: &str) -> Result<GroupKey, BrokerError> {
+        self.broker.group_key("", name)
+    }
+}
+
+/// The id may be empty: librdkafka forgets it when its session expires, and still commits under its last generation.
+pub(super) fn member_id(id: &str) -> MemberId {
+    MemberId::new(id)
+        .or_else(|_| MemberId::new(UNKNOWN))
+        .expect("the replacement is valid")
+}
+
+/// Parses the instance id with which a member joins.
+pub(super) fn new_instance_id(id: &str) -> Result<InstanceId, BrokerError> {
+    InstanceId::new(if id.is_empty() { EMPTY } else { id })
+        .map_err(|error| BrokerError::invalid("group_instance_id", error.to_string()))
+}
+
+/// Parses the instance id in any other request.
+pub(super) fn instance_id(id: &str) -> InstanceId {
+    new_instance_id(id)
+        .or_else(|_| new_instance_id(UNKNOWN))
+        .expect("the replacement is valid")
+}
+
+/// Returns the instance id as the member sent it.
+pub(super) fn instance_to_wire(id: InstanceId) -> Str {
+    match id.as_str() {
+        EMPTY => Str::default(),
+        id => id.into(),
+    }
+}
+
+pub(super) fn member(id: &str, instance: Option<&str>, generation: i32) -> Member {
+    Member {
+        member: member_id(id),
+        instance: instance.map(instance_id),
+        generation: GenerationId(generation),
+    }
+}

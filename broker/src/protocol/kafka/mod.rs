@@ -1,0 +1,107 @@
+//! The Kafka protocol for clients: translates its messages to facade calls and back.
+//!
+//! `connection` reads requests and writes responses, `request` dispatches each request to its API's
+//! module, `error` maps error codes, and `names` maps topic names.
+
+mod acls;
+mod address;
+mod admin;
+mod alter_configs;
+mod assignments;
+mod commits;
+mod configs;
+mod connection;
+mod delete_records;
+mod delete_topics;
+mod elections;
+mod error;
+mod fetch;
+mod group_ids;
+mod groups;
+mod leader_hints;
+mod log_dirs;
+mod members;
+mod metadata;
+mod names;
+mod offsets;
+mod pipeline;
+mod produce;
+mod producers;
+mod quorum;
+mod reassignments;
+mod reply;
+mod request;
+mod settings;
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use futures::StreamExt as _;
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+use tokio::task::JoinSet;
+
+use self::address::Address;
+use self::pipeline::Pipelines;
+use crate::config::Settings;
+use crate::facade::Broker;
+use crate::runtime::auth::Principal;
+use crate::runtime::net::{CloseHandle, Incoming};
+
+/// The state of one client connection, including the address advertised to it.
+struct Caller {
+    broker: Arc<Broker>,
+    settings: Arc<Settings>,
+    principal: Principal,
+    address: Address,
+    /// Proxy mode: the client sees this broker as the whole cluster, and requests for other leaders
+    /// are forwarded.
+    is_proxy: bool,
+    /// The client's remote address.
+    client: Option<SocketAddr>,
+    /// Closes the connection.
+    close_handle: CloseHandle,
+    /// Shared with the pending produce responses.
+    pipelines: Arc<Mutex<Pipelines>>,
+    /// Notified when a fetch returns records.
+    fetched: Notify,
+}
+
+/// Keeps the first entry for each key. Otherwise a small request that repeats a name would get a
+/// huge response.
+fn distinct<T, K: Ord>(mut requested: Vec<T>, key: impl Fn(&T) -> K) -> Vec<T> {
+    let mut seen = BTreeSet::new();
+    requested.retain(|entry| seen.insert(key(entry)));
+    requested
+}
+
+/// Returns the keys that occur more than once. Kafka rejects such entries in requests that change
+/// topics.
+fn repeated<K: Ord + Clone>(keys: impl Iterator<Item = K>) -> BTreeSet<K> {
+    let mut seen = BTreeSet::new();
+    keys.filter(|key| !seen.insert(key.clone())).collect()
+}
+
+/// Serves until the broker starts shutting down, then lets in-flight requests finish.
+pub(crate) async fn serve(broker: Arc<Broker>, settings: Arc<Settings>, mut incoming: Incoming) {
+    if settings.listen.kafka_advertised.is_none() {
+        tracing::info!(
+            "advertising this broker's own port to Kafka clients; behind a mapped port or a \
+             load balancer, set listen.kafka_advertised"
+        );
+    }
+    let mut connections = JoinSet::new();
+    let mut draining = broker.draining();
+    loop {
+        tokio::select! {
+            Some(Ok(connection)) = incoming.next() => {
+                connections.spawn(connection::serve(broker.clone(), settings.clone(), connection));
+            }
+            Some(_) = connections.join_next() => {}
+            _ = draining.wait_for(|draining| *draining) => break,
+        }
+    }
+    drop(incoming);
+    while connections.join_next().await.is_some() {}
+}

@@ -1,0 +1,118 @@
+//! Maps topic names. Kafka has no namespaces: a bare name is in the default namespace, and
+//! `namespace.name` is in another.
+//!
+//! Each topic has exactly one Kafka name. With two, group members that use different names would
+//! each read the whole topic.
+
+use headwater_core::ids::{PartitionIdx, TopicId};
+use headwater_core::metadata::{Image, Topic};
+use headwater_core::names::TopicName;
+use headwater_kafka::{ErrorCode, Str};
+use headwater_log::PartitionKey;
+
+use uuid::Uuid;
+
+use crate::runtime::auth::{Action, Resource};
+use crate::runtime::error::BrokerError;
+
+use super::Caller;
+use super::error::{Failure, failure};
+
+/// The name under which Kafka describes its metadata log.
+pub(super) const METADATA_TOPIC: &str = "__cluster_metadata";
+
+/// Whether Kafka keeps its own state in a topic of this name. Tools would mistake an ordinary topic
+/// for that state.
+pub(super) fn is_internal(name: &str) -> bool {
+    matches!(
+        name,
+        "__consumer_offsets" | "__transaction_state" | "__share_group_state"
+    )
+}
+
+/// Returns the name under which Kafka clients see a topic.
+pub(super) fn to_kafka(caller: &Caller, topic: &TopicName) -> String {
+    if topic.namespace() == caller.settings.default_namespace {
+        topic.name().to_owned()
+    } else {
+        format!("{}.{}", topic.namespace(), topic.name())
+    }
+}
+
+/// Resolves a Kafka topic name. A topic that does not exist resolves to the default namespace.
+pub(super) fn from_kafka(
+    caller: &Caller,
+    image: &Image,
+    name: &str,
+) -> Result<TopicName, BrokerError> {
+    let default = &caller.settings.default_namespace;
+    let parse = |namespace: &str, name: &str| {
+        TopicName::parse(&format!("{namespace}/{name}"), default).map_err(|source| {
+            BrokerError::Name {
+                field: "topic",
+                source,
+            }
+        })
+    };
+    let bare = parse(default, name)?;
+    let split = name
+        .split_once('.')
+        .filter(|(namespace, _)| namespace != default);
+    let (None, Some((namespace, rest))) = (image.topic(&bare), split) else {
+        return Ok(bare);
+    };
+    let other = parse(namespace, rest).ok();
+    let existing = other.filter(|other| image.topic(other).is_some());
+    Ok(existing.unwrap_or(bare))
+}
+
+/// Returns the key of an existing, visible partition. The error is brief, since a request can
+/// repeat it many times.
+pub(super) fn partition(topic: Option<&Topic>, index: i32) -> Result<PartitionKey, Failure> {
+    let unknown = |message| {
+        failure(
+            ErrorCode::UnknownTopicOrPartition,
+            Str::from_static(message),
+        )
+    };
+    let topic = topic.ok_or_else(|| unknown("the topic does not exist"))?;
+    let index = u32::try_from(index).ok();
+    let index = index
+        .filter(|index| (*index as usize) < topic.partitions.len())
+        .ok_or_else(|| unknown("the topic has no such partition"))?;
+    Ok(topic.id.partition(PartitionIdx(index)))
+}
+
+/// Looks up a topic by id.
+pub(super) fn topic_by_id<'a>(
+    caller: &Caller,
+    image: &'a Image,
+    id: Uuid,
+) -> Result<&'a Topic, BrokerError> {
+    let found = image.topic_by_id(TopicId(id));
+    // The groups topic has an id too, but is hidden from clients.
+    found
+        .filter(|topic| image.topic(&topic.name).is_some())
+        .filter(|topic| {
+            caller
+                .broker
+                .may_describe(&caller.principal, Resource::Topic(&topic.name))
+        })
+        .ok_or_else(|| BrokerError::TopicNotFound {
+            topic: format!("with id {id}"),
+            nearest: Vec::new(),
+        })
+}
+
+/// Looks up a topic by its Kafka name and authorises `action` on it.
+pub(super) fn topic<'a>(
+    caller: &Caller,
+    image: &'a Image,
+    action: Action,
+    name: &str,
+) -> Result<&'a Topic, BrokerError> {
+    let name = from_kafka(caller, image, name)?;
+    caller
+        .broker
+        .topic(image, &caller.principal, action, name.as_str())
+}

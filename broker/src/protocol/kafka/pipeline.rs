@@ -1,0 +1,101 @@
+//! Tracks batches that an idempotent producer sent before it learned that an earlier one was
+//! rejected.
+//!
+//! If the cause of the rejection has cleared in between, the replica sees a gap in their sequences.
+//! librdkafka interprets `OUT_OF_ORDER_SEQUENCE_NUMBER` as a lost batch: it bumps its epoch and
+//! resends all unacknowledged batches of all partitions, which duplicates those that were stored.
+//! The connection is the only place that sees every rejection in order, whichever broker or layer
+//! caused it. It also signals to the leader whether an unknown producer may resume.
+
+use std::collections::HashMap;
+use std::hash::{BuildHasher as _, RandomState};
+
+use headwater_core::replica::{Pipeline, PipelinePosition};
+use headwater_kafka::ErrorCode;
+use headwater_kafka::messages::produce::PartitionProduceResponse;
+use headwater_record::{BatchHeader, ProducerIdentity};
+
+use crate::runtime::limits::KAFKA_REJECTED_PRODUCERS_MAX;
+
+/// Errors after which clients resend a batch with the same sequence.
+const RETRYABLE: [ErrorCode; 7] = [
+    ErrorCode::NotLeaderOrFollower,
+    ErrorCode::NotEnoughReplicas,
+    ErrorCode::NotEnoughReplicasAfterAppend,
+    ErrorCode::RequestTimedOut,
+    ErrorCode::KafkaStorageError,
+    ErrorCode::UnknownTopicOrPartition,
+    ErrorCode::CorruptMessage,
+];
+
+/// The producers of one connection that have a batch in flight for a partition, or whose last batch
+/// got a retryable error.
+#[derive(Default)]
+pub(super) struct Pipelines {
+    hasher: RandomState,
+    /// Keys are hashes, because clients choose the length of topic names.
+    pipelines: HashMap<u64, Pipeline>,
+    /// Number of pipelines whose last batch was rejected.
+    rejected: usize,
+}
+
+impl Pipelines {
+    /// Registers a batch. [`Pipelines::complete`] must follow.
+    pub(super) fn begin(
+        &mut self,
+        topic: &str,
+        partition: i32,
+        header: &BatchHeader,
+    ) -> PipelinePosition {
+        let Some(producer) = header.producer else {
+            return PipelinePosition::Unknown;
+        };
+        let key = self.key(topic, partition, producer);
+        let pipeline = self.pipelines.entry(key).or_default();
+        pipeline.begin(producer.base_sequence)
+    }
+
+    /// Completes a batch; call it in request order. A sequence gap is turned into a retryable error
+    /// if the batch directly follows one that got a retryable error. A batch that skips sequences,
+    /// or is resent without its predecessor, still reports the gap.
+    pub(super) fn complete(
+        &mut self,
+        topic: &str,
+        header: &BatchHeader,
+        response: &mut PartitionProduceResponse,
+    ) {
+        let Some(producer) = header.producer else {
+            return;
+        };
+        let key = self.key(topic, response.index, producer);
+        let pipeline = self
+            .pipelines
+            .get_mut(&key)
+            .expect("the batch was registered");
+        let is_gap = response.error_code == i16::from(ErrorCode::OutOfOrderSequenceNumber);
+        if is_gap && pipeline.follows_rejection(producer.base_sequence) {
+            response.error_code = ErrorCode::NotEnoughReplicas.into();
+            let message = "the producer's previous batch was rejected: send both again";
+            response.error_message = Some(message.into());
+        }
+        let is_retryable = RETRYABLE.map(i16::from).contains(&response.error_code);
+        self.rejected -= usize::from(pipeline.is_rejected());
+        self.rejected += usize::from(is_retryable);
+        let next_sequence = producer.sequence_after(header.record_count);
+        pipeline.complete(producer.base_sequence, next_sequence, is_retryable);
+        if pipeline.is_idle() {
+            self.pipelines.remove(&key);
+        }
+    }
+
+    /// Whether too many rejections are tracked, so that the connection must close. The client then
+    /// resends all unacknowledged batches in order, which needs no state.
+    pub(super) fn is_over_limit(&self) -> bool {
+        self.rejected > KAFKA_REJECTED_PRODUCERS_MAX
+    }
+
+    fn key(&self, topic: &str, partition: i32, producer: ProducerIdentity) -> u64 {
+        let key = (topic, partition, producer.id, producer.epoch);
+        self.hasher.hash_one(key)
+    }
+}

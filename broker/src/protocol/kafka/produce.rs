@@ -1,0 +1,250 @@
+//! `Produce` and `InitProducerId`.
+
+use bytes::Bytes;
+use futures::future::join_all;
+use headwater_core::replica::{Acks, DuplicateMatch, Outcome, PipelinePosition, Rejection};
+use headwater_kafka::messages::produce::{
+    PartitionProduceData, PartitionProduceResponse, TopicProduceResponse,
+};
+use headwater_kafka::messages::{InitProducerIdRequest, InitProducerIdResponse, ProduceRequest};
+use headwater_kafka::{ErrorCode, Response, Str};
+use headwater_record::{BatchHeader, Compression, Offset};
+use tokio::sync::{OwnedSemaphorePermit, oneshot};
+
+use super::error::{coordinator_code, to_failure, to_failure_or_unknown_topic};
+use super::leader_hints::LeaderHints;
+use super::reply::Reply;
+use super::{Caller, names};
+use crate::facade::{self, Broker, Route};
+use crate::runtime::auth::Action;
+use crate::runtime::error::BrokerError;
+use crate::storage::partition::reply::ReplyRoute;
+
+/// The first version of `Produce` whose clients can read zstd.
+const ZSTD_VERSION: i16 = 7;
+
+/// An in-flight append.
+struct PendingAppend {
+    partition: Route,
+    records: u32,
+    bytes: usize,
+    outcome: oneshot::Receiver<Result<Outcome, Rejection>>,
+}
+
+/// Validates and submits all batches, so that those of the next request are ordered after them. The
+/// returned future waits for their outcomes.
+pub(super) async fn append(
+    caller: &Caller,
+    version: i16,
+    request: ProduceRequest,
+    mut memory: OwnedSemaphorePermit,
+) -> impl Future<Output = Reply> + Send + use<> {
+    let acks = match request.acks {
+        0 => Ok(Acks::None),
+        1 => Ok(Acks::Leader),
+        -1 => Ok(Acks::All),
+        _ => Err(ErrorCode::InvalidRequiredAcks),
+    };
+    let image = caller.broker.image();
+    let mut topics = Vec::with_capacity(request.topic_data.len());
+    let mut leaders = LeaderHints::default();
+    for data in request.topic_data {
+        if data.partition_data.is_empty() {
+            continue;
+        }
+        let topic = names::topic(caller, &image, Action::Produce, &data.name);
+        // Decode the headers first: batches that are rejected before verification must be tracked
+        // too.
+        let header = |part: &PartitionProduceData| BatchHeader::decode(part.records.as_ref()?).ok();
+        let headers: Vec<_> = data.partition_data.iter().map(header).collect();
+        let mut parts = Vec::with_capacity(headers.len());
+        for (part, header) in data.partition_data.into_iter().zip(&headers) {
+            let pipeline = header.map_or(PipelinePosition::Unknown, |header| {
+                let mut pipelines = caller.pipelines.lock();
+                pipelines.begin(&data.name, part.index, &header)
+            });
+            let header_error = header.and_then(|header| check_header(&header, version).err());
+            let submitted = match (&acks, &topic, header_error) {
+                (_, Err(error), _) => Err(to_failure_or_unknown_topic(caller, error)),
+                (Err(code), ..) => Err((i16::from(*code), None)),
+                (.., Some((code, message))) => Err((code.into(), Some(message.into()))),
+                (Ok(acks), Ok(topic), None) => {
+                    let submitted =
+                        match caller
+                            .broker
+                            .route_for(&caller.principal, topic, part.index)
+                        {
+                            Ok(route) => {
+                                submit(caller, route, part.records, *acks, pipeline, &mut memory)
+                                    .await
+                            }
+                            Err(error) => Err(error),
+                        };
+                    submitted.map_err(|error| to_failure(caller, &error))
+                }
+            };
+            if let (Err((code, _)), Ok(topic)) = (&submitted, &topic)
+                && *code == i16::from(ErrorCode::NotLeaderOrFollower)
+            {
+                leaders.add(caller, &image, (&data.name, topic), part.index);
+            }
+            parts.push((part.index, submitted));
+        }
+        topics.push((data.name, parts, headers));
+    }
+    let broker = caller.broker.clone();
+    let pipelines = caller.pipelines.clone();
+    async move {
+        let mut responses = Vec::with_capacity(topics.len());
+        for (name, parts, headers) in topics {
+            let outcomes = parts
+                .into_iter()
+                .map(|(index, submitted)| await_outcome(&broker, index, submitted));
+            let mut partition_responses = join_all(outcomes).await;
+            let mut pipelines = pipelines.lock();
+            for (header, response) in headers.iter().zip(&mut partition_responses) {
+                if let Some(header) = header {
+                    pipelines.complete(&name, header, response);
+                }
+            }
+            if pipelines.is_over_limit() {
+                return Reply::Close;
+            }
+            responses.push(TopicProduceResponse {
+                name,
+                partition_responses,
+            });
+        }
+        let mut parts = responses
+            .iter()
+            .flat_map(|topic| &topic.partition_responses);
+        match acks {
+            Ok(Acks::None) if parts.any(|part| part.error_code != 0) => Reply::Close,
+            Ok(Acks::None) => Reply::NoResponse,
+            _ => {
+                let response = Response::Produce(leaders.into_response(responses));
+                Reply::Respond(Box::new(response.into()))
+            }
+        }
+    }
+}
+
+/// Checks the rules that exist only in Kafka's protocol.
+fn check_header(header: &BatchHeader, version: i16) -> Result<(), (ErrorCode, &'static str)> {
+    if header.base_offset != Offset::ZERO {
+        let message = "the base offset of a produced batch must be 0";
+        return Err((ErrorCode::InvalidRecord, message));
+    }
+    if header.compression() == Compression::Zstd && version < ZSTD_VERSION {
+        let message = "zstd needs version 7 of Produce or later";
+        return Err((ErrorCode::UnsupportedCompressionType, message));
+    }
+    Ok(())
+}
+
+/// Validates a batch and submits it with its share of the request's memory.
+async fn submit(
+    caller: &Caller,
+    partition: Route,
+    records: Option<Bytes>,
+    acks: Acks,
+    pipeline: PipelinePosition,
+    memory: &mut OwnedSemaphorePermit,
+) -> Result<PendingAppend, BrokerError> {
+    let batch = caller.broker.verify(records.unwrap_or_default())?;
+    // In Kafka the topic decides the timestamp type, not the producer.
+    let batch = caller.broker.validate(batch.with_create_time()).await?;
+    let (records, bytes) = (batch.header().record_count, batch.bytes().len());
+    let batch_memory = memory.split(bytes.min(memory.num_permits()));
+    let (sender, outcome) = oneshot::channel();
+    let request = facade::ProduceRequest {
+        partition: partition.clone(),
+        batch,
+        acks,
+        expected_offset: None,
+        order: None,
+        // KafkaJS restamps the timestamps of a batch that it resends.
+        duplicate_match: DuplicateMatch::SameSequences,
+        pipeline,
+    };
+    let batch_memory = batch_memory.expect("the split is at most the available permits");
+    caller
+        .broker
+        .append(request, ReplyRoute::Call(sender), batch_memory);
+    Ok(PendingAppend {
+        partition,
+        records,
+        bytes,
+        outcome,
+    })
+}
+
+/// Waits for one batch's outcome and builds its response.
+async fn await_outcome(
+    broker: &Broker,
+    index: i32,
+    submitted: Result<PendingAppend, (i16, Option<Str>)>,
+) -> PartitionProduceResponse {
+    let rejected = |(error_code, error_message)| PartitionProduceResponse {
+        index,
+        error_code,
+        base_offset: -1,
+        error_message,
+        ..Default::default()
+    };
+    let pending = match submitted {
+        Ok(pending) => pending,
+        Err(error) => return rejected(error),
+    };
+    let outcome = pending
+        .outcome
+        .await
+        .unwrap_or(Err(Rejection::OutcomeUnknown))
+        .map_err(|rejection| BrokerError::Rejected {
+            topic: pending.partition.topic().to_string(),
+            partition: pending.partition.key().index,
+            rejection,
+        });
+    broker.observe_produce(pending.records, pending.bytes, outcome.as_ref().err());
+    match outcome {
+        Ok(Outcome::Appended { appended, .. }) => PartitionProduceResponse {
+            index,
+            base_offset: appended.base_offset.to_i64(),
+            log_start_offset: pending
+                .partition
+                .bounds()
+                .map_or(-1, |bounds| bounds.log_start.to_i64()),
+            ..Default::default()
+        },
+        Ok(Outcome::StartMoved(_)) => unreachable!("an append does not move the log start"),
+        Err(error) => rejected(super::error::record_failure(broker, &error)),
+    }
+}
+
+/// Allocates a producer id and epoch.
+pub(super) async fn init_producer_id(
+    caller: &Caller,
+    request: InitProducerIdRequest,
+) -> InitProducerIdResponse {
+    let rejected = |error_code| InitProducerIdResponse {
+        error_code,
+        producer_id: -1,
+        producer_epoch: -1,
+        ..Default::default()
+    };
+    let is_half_identity = (request.producer_id == -1) != (request.producer_epoch == -1);
+    if is_half_identity || request.transactional_id.as_deref() == Some("") {
+        return rejected(ErrorCode::InvalidRequest.into());
+    }
+    if request.transactional_id.is_some() {
+        return rejected(ErrorCode::TransactionalIdAuthorizationFailed.into());
+    }
+    match caller.broker.init_producer(&caller.principal, "").await {
+        Ok((id, epoch)) => InitProducerIdResponse {
+            producer_id: id.0,
+            producer_epoch: epoch,
+            ..Default::default()
+        },
+        Err(error) => rejected(coordinator_code(caller, &error)),
+    }
+}

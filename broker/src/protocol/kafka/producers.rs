@@ -1,0 +1,84 @@
+//! `DescribeProducers`: the idempotent producers known to a replica.
+
+use headwater_kafka::ErrorCode;
+use headwater_kafka::messages::describe_producers::{
+    PartitionResponse, ProducerState, TopicResponse,
+};
+use headwater_kafka::messages::{DescribeProducersRequest, DescribeProducersResponse};
+use headwater_log::{ActiveProducer, PartitionKey};
+
+use super::error::{Failure, failure, to_failure};
+use super::{Caller, names};
+use crate::runtime::auth::Action;
+use crate::runtime::limits::DESCRIBED_PRODUCERS_MAX;
+
+pub(super) async fn describe(
+    caller: &Caller,
+    request: DescribeProducersRequest,
+) -> DescribeProducersResponse {
+    let image = caller.broker.image();
+    let (mut topics, mut described) = (Vec::new(), 0);
+    for entry in request.topics {
+        let topic = names::topic(caller, &image, Action::Consume, &entry.name)
+            .map_err(|error| to_failure(caller, &error));
+        let mut partitions = Vec::new();
+        for partition_index in entry.partition_indexes {
+            let key = topic.clone().and_then(|topic| {
+                names::partition(Some(topic), partition_index).map_err(|(code, _)| (code, None))
+            });
+            let producers = match key {
+                Ok(_) if described >= DESCRIBED_PRODUCERS_MAX => Err(too_many()),
+                Ok(key) => producers(caller, key).await,
+                Err(failure) => Err(failure),
+            };
+            let (error_code, error_message) = producers.as_ref().err().cloned().unwrap_or_default();
+            let producers = producers.unwrap_or_default();
+            described += producers.len();
+            partitions.push(PartitionResponse {
+                partition_index,
+                error_code,
+                error_message,
+                active_producers: producers.iter().map(state).collect(),
+            });
+        }
+        topics.push(TopicResponse {
+            name: entry.name,
+            partitions,
+        });
+    }
+    DescribeProducersResponse {
+        topics,
+        ..Default::default()
+    }
+}
+
+/// Any replica responds, as in Kafka. For a proxied client, the leader does.
+async fn producers(caller: &Caller, key: PartitionKey) -> Result<Vec<ActiveProducer>, Failure> {
+    let broker = &caller.broker;
+    let leader = broker.image().partition(key).and_then(|it| it.leader);
+    let remote = leader.filter(|id| caller.is_proxied() && *id != broker.id());
+    let producers = match remote {
+        Some(leader) => broker.remote().remote_producers(leader, key).await,
+        None => broker.active_producers(key).await,
+    };
+    producers.ok_or((ErrorCode::NotLeaderOrFollower.into(), None))
+}
+
+fn too_many() -> Failure {
+    let message = format!(
+        "a response is limited to {DESCRIBED_PRODUCERS_MAX} producers; request fewer partitions"
+    );
+    failure(ErrorCode::PolicyViolation, message)
+}
+
+fn state(producer: &ActiveProducer) -> ProducerState {
+    ProducerState {
+        producer_id: producer.id,
+        producer_epoch: producer.epoch.into(),
+        last_sequence: producer.last_sequence,
+        last_timestamp: producer.append_time_ms,
+        // There are no transactions.
+        coordinator_epoch: -1,
+        current_txn_start_offset: -1,
+    }
+}

@@ -1,0 +1,35 @@
+//! The outcome of handling a request.
+
+use std::pin::Pin;
+
+use headwater_kafka::Response;
+
+use crate::runtime::memory::ResponseMemory;
+
+/// A response, with the memory that it holds until it is sent.
+pub(super) struct HeldResponse {
+    pub(super) response: Response,
+    pub(super) memory: ResponseMemory,
+}
+
+impl From<Response> for HeldResponse {
+    fn from(response: Response) -> HeldResponse {
+        HeldResponse {
+            response,
+            memory: ResponseMemory::default(),
+        }
+    }
+}
+
+/// The action to take for a handled request.
+pub(super) enum Reply {
+    /// Sends a response.
+    Respond(Box<HeldResponse>),
+    /// Sends nothing, because the client expects no response.
+    NoResponse,
+    /// Closes the connection, for a failure that no response can report.
+    Close,
+}
+
+/// A reply that is still being computed.
+pub(super) type Pending = Pin<Box<dyn Future<Output = Reply> + Send>>;

@@ -1,0 +1,12 @@
+//! Process-wide infrastructure that every other layer uses.
+
+pub mod auth;
+pub mod clock;
+pub mod error;
+pub mod findings;
+pub mod lifecycle;
+pub mod limits;
+pub mod memory;
+pub mod metrics;
+pub mod net;
+pub(crate) mod secret;

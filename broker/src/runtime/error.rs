@@ -1,0 +1,394 @@
+//! Protocol-independent request errors, with all details that clients receive. Each protocol only
+//! maps them to its codes.
+
+use std::collections::HashMap;
+use std::ops::Range;
+
+use headwater_core::group;
+use headwater_core::ids::BrokerId;
+use headwater_core::metadata::{KafkaConfigError, Rejected};
+use headwater_core::names::NameError;
+use headwater_core::reason::{ErrorDetails, Reason};
+use headwater_core::replica::Rejection;
+use headwater_log::LogError;
+use headwater_record::{LeaderEpoch, Offset, RecordError};
+use headwater_tier::TierError;
+use uuid::Uuid;
+
+use crate::runtime::auth::ResourceKind;
+
+/// The reason why a request, or one of its entries, was rejected.
+#[derive(Debug, thiserror::Error)]
+pub enum BrokerError {
+    /// A request field is invalid.
+    #[error("{field}: {message}")]
+    Invalid {
+        /// Path of the field, as in the proto.
+        field: String,
+        /// The problem, the limit and the remedy.
+        message: String,
+    },
+    /// A setting is invalid.
+    #[error("{name} {problem}")]
+    Setting {
+        /// Name of the setting in the request's protocol.
+        name: String,
+        /// The problem, the limit and the remedy, phrased to follow the name.
+        problem: String,
+    },
+    /// A name is invalid.
+    #[error("{field}: {source}")]
+    Name {
+        /// Path of the field, as in the proto.
+        field: &'static str,
+        source: NameError,
+    },
+    /// Kafka rejects a new topic whose name differs from an existing one only in `.` and `_`.
+    #[error(
+        "topic {name} differs from the existing topic {other} only in . and _; choose another name"
+    )]
+    SimilarTopicName {
+        /// The new topic.
+        name: String,
+        /// The existing topic.
+        other: String,
+    },
+    /// The bytes are not a valid batch, or the records do not form one.
+    #[error("the batch is not valid: {0}")]
+    Batch(#[from] RecordError),
+    #[error("topic {topic} does not exist{}", suggestion(nearest))]
+    TopicNotFound {
+        topic: String,
+        /// Similar names of existing topics.
+        nearest: Vec<String>,
+    },
+    /// The requested topic was deleted, and a new topic has the same name.
+    #[error("topic {topic} was deleted and created again, with id {id}")]
+    TopicReplaced {
+        topic: String,
+        /// Id of the current topic.
+        id: Uuid,
+    },
+    #[error("topic {topic} has partitions 0 to {}, not {partition}", partitions - 1)]
+    PartitionNotFound {
+        topic: String,
+        partition: i32,
+        /// The topic's partition count.
+        partitions: u32,
+    },
+    /// The partition exists, but its log could not be opened.
+    #[error("partition {partition} of topic {topic} is offline; GetHealth says why")]
+    PartitionOffline { topic: String, partition: u32 },
+    /// Another broker leads the partition.
+    #[error("partition {partition} of topic {topic} is led by broker {leader}")]
+    NotLeader {
+        topic: String,
+        partition: u32,
+        leader: BrokerId,
+        /// The leader's client address; empty if unknown.
+        address: String,
+    },
+    /// The replica rejected the request.
+    #[error("{rejection} (topic {topic}, partition {partition})")]
+    Rejected {
+        topic: String,
+        partition: u32,
+        rejection: Rejection,
+    },
+    /// Another broker rejected a forwarded request.
+    #[error("{message}")]
+    Remote {
+        reason: Reason,
+        /// The remote broker's message, including the remedy.
+        message: String,
+        /// Structured error details, by name.
+        details: HashMap<String, String>,
+        /// The unreadable offsets, if the error is a data loss.
+        lost: Option<Range<Offset>>,
+    },
+    /// The reader's leader epoch differs from the leader's.
+    #[error("leader epoch is {}, the request says {}", actual.0, requested.0)]
+    WrongEpoch {
+        /// The epoch in the request.
+        requested: LeaderEpoch,
+        /// The leader's current epoch.
+        actual: LeaderEpoch,
+    },
+    /// The offset cannot be read.
+    #[error(
+        "offset {requested} of topic {topic}, partition {partition} is out of range: valid offsets \
+         are {start} to {end}"
+    )]
+    OffsetOutOfRange {
+        topic: String,
+        partition: u32,
+        requested: i64,
+        /// The log start offset.
+        start: Offset,
+        /// The high watermark.
+        end: Offset,
+    },
+    /// Reading from the log failed.
+    #[error("reading topic {topic}, partition {partition} failed: {source}")]
+    Read {
+        topic: String,
+        partition: u32,
+        source: LogError,
+    },
+    /// A batch is intact but cannot be decoded.
+    #[error("a batch of topic {topic}, partition {partition} cannot be decoded: {source}")]
+    Unreadable {
+        topic: String,
+        partition: u32,
+        /// Offsets of the batch's records.
+        range: Range<Offset>,
+        source: RecordError,
+    },
+    /// Reading from the tier failed.
+    #[error("reading topic {topic}, partition {partition} failed: {source}")]
+    Tier {
+        topic: String,
+        partition: u32,
+        source: TierError,
+    },
+    /// No tier is configured.
+    #[error("this cluster has no tier; set tier.url to upload sealed segments to object storage")]
+    TierNotConfigured,
+    /// The metadata state machine rejected a change.
+    #[error(transparent)]
+    Metadata(#[from] Rejected),
+    /// No majority of the quorum can be reached.
+    #[error("the metadata quorum has no leader")]
+    NoQuorum,
+    /// The quorum lost its leader while the command was in flight.
+    #[error("the quorum lost its leader; the change may or may not be applied")]
+    CommandOutcomeUnknown,
+    /// Another broker coordinates the group.
+    #[error("the group is coordinated by broker {leader}")]
+    NotCoordinator {
+        leader: BrokerId,
+        /// The coordinator's client address; empty if unknown.
+        address: String,
+    },
+    /// The group coordinator rejected the request.
+    #[error(transparent)]
+    Group(Box<group::Rejection>),
+    /// The client has sent more than its credit.
+    #[error("{unacked} bytes are unacknowledged on this stream, the credit is {credit}")]
+    CreditExceeded {
+        /// Bytes in flight.
+        unacked: usize,
+        /// Maximum bytes in flight.
+        credit: usize,
+    },
+    /// The broker is shutting down.
+    #[error("the broker is about to stop")]
+    Draining,
+    /// The disk is full; the metadata could not grow.
+    #[error("storage is full")]
+    StorageFull,
+    /// The data directory has failed.
+    #[error("the data directory has failed: {0}")]
+    StorageFailed(String),
+    /// The authoriser denied the request.
+    #[error("{principal} may not {action} {resource}")]
+    Denied {
+        principal: String,
+        action: &'static str,
+        kind: ResourceKind,
+        resource: String,
+    },
+}
+
+impl From<group::Rejection> for BrokerError {
+    fn from(rejection: group::Rejection) -> BrokerError {
+        BrokerError::Group(Box::new(rejection))
+    }
+}
+
+impl BrokerError {
+    /// Creates an error for an invalid request field.
+    pub fn invalid(field: impl Into<String>, message: impl Into<String>) -> BrokerError {
+        BrokerError::Invalid {
+            field: field.into(),
+            message: message.into(),
+        }
+    }
+}
+
+impl From<KafkaConfigError> for BrokerError {
+    fn from(error: KafkaConfigError) -> BrokerError {
+        BrokerError::Setting {
+            name: error.key,
+            problem: error.problem,
+        }
+    }
+}
+
+impl BrokerError {
+    /// Returns the stable, machine-readable reason.
+    pub fn reason(&self) -> Reason {
+        match self {
+            BrokerError::Invalid { .. } => Reason::InvalidField,
+            BrokerError::Setting { .. } => Reason::InvalidConfig,
+            BrokerError::Name { .. } => Reason::InvalidName,
+            BrokerError::SimilarTopicName { .. } => Reason::TopicNameCollides,
+            BrokerError::Batch(_) => Reason::InvalidBatch,
+            BrokerError::TopicNotFound { .. } => Reason::TopicNotFound,
+            BrokerError::TopicReplaced { .. } => Reason::TopicReplaced,
+            BrokerError::PartitionNotFound { .. } => Reason::PartitionNotFound,
+            BrokerError::PartitionOffline { .. } => Reason::PartitionOffline,
+            BrokerError::NotLeader { .. } => Reason::NotLeader,
+            BrokerError::Rejected { rejection, .. } => rejection.reason(),
+            BrokerError::Remote { reason, .. } => *reason,
+            BrokerError::WrongEpoch {
+                requested: requested_epoch,
+                actual,
+            } if requested_epoch < actual => Reason::FencedLeaderEpoch,
+            BrokerError::WrongEpoch { .. } => Reason::UnknownLeaderEpoch,
+            BrokerError::OffsetOutOfRange { .. } => Reason::OffsetOutOfRange,
+            BrokerError::Read { source, .. } => match source {
+                LogError::DataLoss { .. } => Reason::DataLoss,
+                _ => Reason::ReadFailed,
+            },
+            BrokerError::Tier { source, .. } => match source {
+                TierError::DataLoss { .. } => Reason::DataLoss,
+                TierError::Damaged { .. } => Reason::TierManifestDamaged,
+                _ => Reason::TierUnavailable,
+            },
+            BrokerError::Unreadable { .. } => Reason::DataLoss,
+            BrokerError::TierNotConfigured => Reason::TierNotConfigured,
+            BrokerError::Metadata(rejected) => rejected.reason(),
+            BrokerError::NoQuorum => Reason::QuorumLost,
+            BrokerError::CommandOutcomeUnknown => Reason::ChangeUnknown,
+            BrokerError::NotCoordinator { .. } => Reason::NotCoordinator,
+            BrokerError::Group(rejection) => rejection.reason(),
+            BrokerError::CreditExceeded { .. } => Reason::CreditExceeded,
+            BrokerError::Draining => Reason::Draining,
+            BrokerError::StorageFull => Reason::StorageFull,
+            BrokerError::StorageFailed(_) => Reason::StorageFailed,
+            BrokerError::Denied { .. } => Reason::Denied,
+        }
+    }
+
+    /// Returns the error message, followed by the remedy.
+    pub fn message(&self) -> String {
+        match self.reason().remedy() {
+            _ if matches!(self, BrokerError::Remote { .. }) => self.to_string(),
+            "" => self.to_string(),
+            remedy => format!("{self}: {remedy}"),
+        }
+    }
+
+    /// Returns the path of the invalid field, if any.
+    pub fn field(&self) -> Option<&str> {
+        match self {
+            BrokerError::Invalid { field, .. } => Some(field),
+            BrokerError::Setting { name, .. } => Some(name),
+            BrokerError::Name { field, .. } => Some(field),
+            BrokerError::Batch(_) => Some("batch"),
+            BrokerError::Rejected { rejection, .. } => rejection.field(),
+            BrokerError::Metadata(rejected) => rejected.field(),
+            BrokerError::Group(rejection) => rejection.field(),
+            _ => None,
+        }
+    }
+
+    /// Returns the unreadable offsets if the error is a data loss. Readers can resume after them.
+    pub fn lost(&self) -> Option<&Range<Offset>> {
+        match self {
+            BrokerError::Unreadable { range, .. }
+            | BrokerError::Read {
+                source: LogError::DataLoss { range },
+                ..
+            }
+            | BrokerError::Tier {
+                source: TierError::DataLoss { range, .. },
+                ..
+            } => Some(range),
+            BrokerError::Remote { lost, .. } => lost.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// Returns the machine-readable error details, by name.
+    pub fn details(&self) -> ErrorDetails {
+        let mut details = match self {
+            BrokerError::TopicNotFound { topic, nearest } => {
+                vec![("topic", topic.clone()), ("nearest", nearest.join(","))]
+            }
+            BrokerError::TopicReplaced { topic, id } => {
+                vec![("topic", topic.clone()), ("topic_id", id.to_string())]
+            }
+            BrokerError::PartitionNotFound {
+                topic,
+                partition,
+                partitions,
+            } => vec![
+                ("topic", topic.clone()),
+                ("partition", partition.to_string()),
+                ("partitions", partitions.to_string()),
+            ],
+            BrokerError::NotLeader {
+                leader, address, ..
+            }
+            | BrokerError::NotCoordinator { leader, address } => vec![
+                ("leader", leader.to_string()),
+                ("leader_address", address.clone()),
+            ],
+            BrokerError::Rejected { rejection, .. } => rejection.details(),
+            BrokerError::WrongEpoch { actual, .. } => vec![("leader_epoch", actual.0.to_string())],
+            BrokerError::OffsetOutOfRange { start, end, .. } => vec![
+                ("log_start_offset", start.to_string()),
+                ("high_watermark", end.to_string()),
+            ],
+            BrokerError::Tier {
+                source: TierError::DataLoss { object, .. } | TierError::Damaged { object, .. },
+                ..
+            } => vec![("object", object.clone())],
+            BrokerError::Metadata(rejected) => rejected.details(),
+            BrokerError::CreditExceeded { credit, .. } => {
+                vec![("credit_bytes", credit.to_string())]
+            }
+            _ => Vec::new(),
+        };
+        if let BrokerError::Remote { .. } = self {
+            return details;
+        }
+        if let Some(range) = self.lost() {
+            details.push(("from_offset", range.start.to_string()));
+            details.push(("to_offset", range.end.to_string()));
+        }
+        if let BrokerError::PartitionOffline { topic, partition }
+        | BrokerError::NotLeader {
+            topic, partition, ..
+        }
+        | BrokerError::Rejected {
+            topic, partition, ..
+        }
+        | BrokerError::OffsetOutOfRange {
+            topic, partition, ..
+        }
+        | BrokerError::Read {
+            topic, partition, ..
+        }
+        | BrokerError::Unreadable {
+            topic, partition, ..
+        }
+        | BrokerError::Tier {
+            topic, partition, ..
+        } = self
+        {
+            details.push(("topic", topic.clone()));
+            details.push(("partition", partition.to_string()));
+        }
+        details
+    }
+}
+
+fn suggestion(nearest: &[String]) -> String {
+    match nearest {
+        [] => String::new(),
+        names => format!("; did you mean {}?", names.join(" or ")),
+    }
+}

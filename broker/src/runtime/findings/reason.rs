@@ -1,0 +1,223 @@
+//! The table of findings.
+
+use super::Severity;
+
+macro_rules! findings {
+    ($($reason:ident $name:literal $severity:ident, $description:literal, $remedy:literal;)*) => {
+        /// The kind of a finding. Names never change their meaning; new ones may be added.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub enum FindingReason {
+            $(#[doc = $description] $reason,)*
+        }
+
+        impl FindingReason {
+            /// All reasons, in documentation order.
+            pub const ALL: &[FindingReason] = &[$(FindingReason::$reason),*];
+
+            /// The stable name, for users and programs.
+            pub fn name(self) -> &'static str {
+                match self { $(FindingReason::$reason => $name,)* }
+            }
+
+            /// The default severity.
+            pub fn severity(self) -> Severity {
+                match self { $(FindingReason::$reason => Severity::$severity,)* }
+            }
+
+            /// The description in the documentation.
+            pub fn description(self) -> &'static str {
+                match self { $(FindingReason::$reason => $description,)* }
+            }
+
+            /// The default remedy.
+            pub fn remedy(self) -> &'static str {
+                match self { $(FindingReason::$reason => $remedy,)* }
+            }
+        }
+    };
+}
+
+findings! {
+    StorageFailed "STORAGE_FAILED" Critical,
+        "A write or a sync of the data directory failed. The broker stops.",
+        "check the disk and the kernel log, then restart the broker";
+    StorageFull "STORAGE_FULL" Critical,
+        "Free space is below the low water mark. Produce requests are rejected.",
+        "grow the volume; otherwise shorten retention, or delete records or topics";
+    PartitionOffline "PARTITION_OFFLINE" Critical,
+        "The log of a partition could not be opened.",
+        "repair or restore the named file, then restart the broker";
+    QuorumLost "QUORUM_LOST" Critical,
+        "The broker is not in contact with a leader of the metadata quorum. Its writes and metadata changes stop.",
+        "restart any brokers that are down; if they run, check the network between the internal listeners. If a majority of the disks is lost for good, see `headwater quorum recover`";
+    BrokerIsolated "BROKER_ISOLATED" Critical,
+        "A broker is running but cannot reach the metadata quorum, while other brokers can. It \
+         accepts no writes.",
+        "check that broker's disk, and that its internal listener and the others' can reach each other";
+    BrokerUnreachable "BROKER_UNREACHABLE" Warning,
+        "A broker that is not fenced did not respond to the health request. Its findings are \
+         missing.",
+        "check that it runs, and that other brokers can reach its internal listener";
+    NoLeader "NO_LEADER" Critical,
+        "All brokers with a complete copy of a partition are down.",
+        "restart the brokers that hold its replicas; only if their disks are lost, run `headwater cluster elect-leader`, which can lose records";
+    LeaderUnverified "LEADER_UNVERIFIED" Critical,
+        "A restarted leader serves no reads until another complete replica has confirmed its log, and all of those are down.",
+        "start one of those brokers; if their disks are lost, run `headwater broker replace` \
+         for them, which discards the records that only they held";
+    TooFewInSync "TOO_FEW_IN_SYNC" Critical,
+        "A partition has fewer in-sync replicas than its topic requires. Produce requests with \
+         acks=all are rejected.",
+        "bring back the brokers that are down; if none is, check the disks and the network between leader and followers";
+    BrokerFenced "BROKER_FENCED" Warning,
+        "A broker has missed its heartbeats. It leads no partitions.",
+        "restart it if it is down, otherwise check its log, disk and network; only if its disk is lost, run `headwater broker replace`";
+    BrokerImpaired "BROKER_IMPAIRED" Warning,
+        "A broker is live but cannot accept writes. Other brokers lead its partitions where \
+         possible.",
+        "check that broker's disk and network, including the MTU; it returns to service \
+         automatically";
+    BrokerDrained "BROKER_DRAINED" Info,
+        "A broker is drained or being decommissioned.",
+        "run `headwater broker undrain` to return it to service";
+    BrokerRetired "BROKER_RETIRED" Warning,
+        "This broker was decommissioned.",
+        "stop it; it can join again with an empty data directory";
+    ReplicasBehind "REPLICAS_BEHIND" Warning,
+        "A partition is under-replicated.",
+        "wait for the replica to catch up; otherwise check its broker's disk and network";
+    DataLoss "DATA_LOSS" Critical,
+        "Records that were synced can no longer be read.",
+        "check the disk and bring all replicas in sync, which repairs it; without an intact \
+         replica, consumers get DATA_LOSS for this range and can resume after it";
+    TruncationRefused "TRUNCATION_REFUSED" Critical,
+        "A replica holds committed records that its leader lacks. It keeps them and stays out of the ISR.",
+        "copy the named directory, then choose one history as docs/operations/cluster.md describes";
+    RemovedReplicaKept "REMOVED_REPLICA_KEPT" Critical,
+        "A replica was moved away, but the new leader lacks its committed records. Its files are kept.",
+        "stop the producers and move the partition back to this broker with `headwater cluster move`";
+    ReplicaRebuilt "REPLICA_REBUILT" Warning,
+        "A damaged replica was replaced by a copy of the leader's.",
+        "check the disk; restart the broker to clear this finding";
+    DataLossPossible "DATA_LOSS_POSSIBLE" Warning,
+        "Acknowledged records may be missing after a crash.",
+        "use durability `fsync` to prevent this";
+    JournalDamaged "JOURNAL_DAMAGED" Critical,
+        "Journal frames are unreadable. Partitions without another replica may lack records. If there are none, it is a warning until the replicas are in sync.",
+        "check the disk; `headwater topic describe` lists damaged partitions";
+    StorageRolledBack "STORAGE_ROLLED_BACK" Critical,
+        "The data directory is an old copy. Partitions without another replica lack newer records. If there are none, it is a warning until the replicas are in sync.",
+        "restore the newest copy; never run two copies of one directory";
+    SyncMarksMissing "SYNC_MARKS_MISSING" Warning,
+        "The `marks` directory was missing. Each log is treated as synced to its end.",
+        "find out who removed it; an older copy of the data directory would lack newer records";
+    SyncMarkLost "SYNC_MARK_LOST" Warning,
+        "Both sync marks of a partition were damaged. The whole log is treated as synced.",
+        "check the disk";
+    EpochsRebuilt "EPOCHS_REBUILT" Warning,
+        "The epochs file of a partition was damaged and has been rebuilt from its batches.",
+        "check the disk";
+    LogStartLost "LOG_START_LOST" Warning,
+        "The recorded log start of a partition could not be read. Deleted records may reappear.",
+        "check the disk; repeat an earlier `headwater topic delete-records` only if its records \
+         reappear";
+    LogCut "LOG_CUT" Info,
+        "An incomplete, unacknowledged batch was truncated from a log.",
+        "none; expected after a crash or power loss";
+    MetadataRecovered "METADATA_RECOVERED" Info,
+        "An incomplete, unacknowledged entry was truncated from the metadata log.",
+        "none; expected after a crash or power loss";
+    MetadataDamaged "METADATA_DAMAGED" Warning,
+        "A broker's quorum log or vote was damaged. It keeps its partitions and fetches the metadata from the others.",
+        "check the disk, and restart the broker to clear this finding; if the others have no majority, run `headwater quorum recover` on one of them; without other brokers, restore a copy of the data directory or run `headwater restore`";
+    WasPoisoned "WAS_POISONED" Warning,
+        "An fsync failed in an earlier run. The log was read again from the disk.",
+        "check the disk and its kernel log";
+    Quarantined "QUARANTINED" Warning,
+        "An unknown topic directory was moved to `quarantine`.",
+        "inspect `quarantine` in the data directory; the broker never deletes it";
+    ClockSuspect "CLOCK_SUSPECT" Warning,
+        "The wall clock may be wrong. Time-based retention is paused for an hour.",
+        "check the machine's clock";
+    TierNotConfigured "TIER_NOT_CONFIGURED" Critical,
+        "Records are in a tier, but `tier.url` is not set. They cannot be read, and retention \
+         is paused.",
+        "set tier.url to its previous value";
+    TierUnusable "TIER_UNUSABLE" Critical,
+        "The bucket is missing, or the object store lacks a required feature. Nothing is uploaded.",
+        "follow the message; the broker retries automatically";
+    TierUnavailable "TIER_UNAVAILABLE" Warning,
+        "Requests to the object store have been failing for 30 seconds.",
+        "check the store, the network and the credentials; uploads resume automatically, and produce works until the disk is full";
+    TierBacklog "TIER_BACKLOG" Warning,
+        "A sealed segment has waited 15 minutes for upload.",
+        "check the store; if it is healthy, raise tier.upload_concurrency";
+    TierUploadBlocked "TIER_UPLOAD_BLOCKED" Critical,
+        "One partition cannot be uploaded.",
+        "restore a damaged object; for a damaged segment, let another replica lead. Only if \
+         there is none, save the segment's readable records and run `headwater topic \
+         delete-records`";
+    TierObjectLost "TIER_OBJECT_LOST" Critical,
+        "An object of the tier is missing or altered. Its records cannot be read.",
+        "restore the object from a bucket version or a backup, then run `headwater tier verify`";
+    TierFenced "TIER_FENCED" Critical,
+        "Another cluster has adopted this cluster's objects. The tier is read-only for this \
+         cluster.",
+        "stop this cluster, or give it another prefix in tier.url";
+    TierSuperseded "TIER_SUPERSEDED" Critical,
+        "Another process of this cluster has taken over its objects. The tier is read-only for \
+         this broker.",
+        "another broker runs on this disk or on a copy of it; stop this one";
+    TierHeld "TIER_HELD" Warning,
+        "A restored cluster holds this cluster's objects. Nothing is deleted from the tier.",
+        "run `headwater tier release` once the restored cluster no longer needs them";
+    TopicDefaultsDiffer "TOPIC_DEFAULTS_DIFFER" Warning,
+        "A broker's `topics.*` settings differ from the cluster's topic defaults, which remain \
+         in effect.",
+        "to keep the defaults, correct this broker's settings and restart it; to change them, restart every broker with the new settings";
+    TopicNotCompacted "TOPIC_NOT_COMPACTED" Info,
+        "A topic with `cleanup_policy` `compact` exceeds 10 GiB. Compaction is not implemented.",
+        "provide disk space, or set cleanup_policy to compact_and_delete to apply retention";
+    TopicMissing "TOPIC_MISSING" Warning,
+        "A Kafka client expects a topic to be created on first use, and `topics.auto_create` is off. Clears when the topic exists, or 6 minutes after the last request.",
+        "create the topic with `headwater topic create`, or set topics.auto_create to true, which is Kafka's default";
+    GroupStuck "GROUP_STUCK" Warning,
+        "A consumer group has members and lag, but made no progress in a partition for 5 minutes.",
+        "check the log of the member that `headwater group describe` names; restart it if it hangs";
+    GroupLagGrows "GROUP_LAG_GROWS" Warning,
+        "A consumer group's lag keeps growing: records arrive faster than it consumes them.",
+        "start more members, up to one for each partition, or make the members faster";
+    GroupRestless "GROUP_RESTLESS" Warning,
+        "Members of a consumer group keep joining and leaving.",
+        "check why members exit; if they are slow, raise their session timeout";
+    Draining "DRAINING" Info,
+        "The broker is shutting down.",
+        "";
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::program::documentation::assert_table;
+
+    #[test]
+    fn the_documentation_lists_every_finding() {
+        let row = |reason: &FindingReason| {
+            let remedy = match reason.remedy() {
+                "" => "nothing",
+                remedy => remedy,
+            };
+            let (name, severity, description) =
+                (reason.name(), reason.severity(), reason.description());
+            format!("| `{name}` | {severity:?} | {description} | {remedy} |\n")
+        };
+        let rows: String = FindingReason::ALL.iter().map(row).collect();
+        assert_table(
+            "findings.md",
+            "findings",
+            &format!(
+                "| Finding | Severity | What is wrong | What to do |\n|---|---|---|---|\n{rows}"
+            ),
+        );
+    }
+}

@@ -1,0 +1,60 @@
+//! The broker's progress from a data directory to a cluster member. Startup publishes it, and the
+//! internal listener reports it.
+
+use headwater_core::ids::{BrokerId, ClusterId, StorageId};
+use tokio::sync::{mpsc, watch};
+
+/// The phases of a broker's lifecycle.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Phase {
+    /// The broker belongs to no cluster, and waits for a request to form or join one.
+    Unformed,
+    /// The broker is opening its data directory.
+    #[default]
+    Opening,
+    /// The broker serves clients.
+    Serving,
+    /// The broker is shutting down.
+    Draining,
+}
+
+/// A broker's lifecycle phase and identity.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct BrokerStatus {
+    pub(crate) phase: Phase,
+    /// The cluster that its data directory belongs to.
+    pub(crate) cluster: Option<ClusterId>,
+    /// Its id in that cluster, once it has registered.
+    pub(crate) broker: Option<BrokerId>,
+}
+
+/// The state that the internal listener needs from a broker that may not be in a cluster yet.
+#[derive(Clone, Debug)]
+pub(crate) struct LifecycleHandle {
+    /// UUID of the data directory.
+    pub(crate) storage: StorageId,
+    /// Whether the directory contained only that UUID when it was opened.
+    pub(crate) disk_empty: bool,
+    /// Watched by callers that wait for a phase.
+    pub(crate) status: watch::Receiver<BrokerStatus>,
+    /// Accepts the request to form or join a cluster; the first one wins. The receiver is dropped
+    /// once the broker belongs to a cluster.
+    pub(crate) admissions: mpsc::Sender<Admission>,
+}
+
+/// A request for an unformed broker to enter a cluster.
+#[derive(Clone, Debug)]
+pub(crate) enum Admission {
+    /// Form this cluster.
+    Form(ClusterId),
+    /// Join the brokers at these internal addresses.
+    Join(Vec<String>),
+}
+
+/// The state reported by the readiness endpoint.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Readiness {
+    Ready,
+    /// The broker is not serving, for the given reason.
+    NotReady(String),
+}

@@ -1,0 +1,231 @@
+//! The memory limit and its division.
+//!
+//! [`MemoryLimit::detect`] finds the limit. [`MemorySplit::divide`] is a pure function of the limit
+//! and of the settings that need memory.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use crate::runtime::limits::{KAFKA_PRODUCE_BYTES_MAX, KAFKA_PRODUCE_BYTES_MIN, KIB, MIB};
+
+/// Memory of the process itself: code, runtime, metadata and allocator slack. The target for an
+/// idle broker is 40 MB resident, of which the code pages are shared and can be evicted.
+pub const BASELINE_BYTES: u64 = 32 * MIB;
+
+/// Target memory of one idle partition, including all its state.
+pub const PARTITION_BYTES: u64 = 8 * KIB;
+
+/// Memory of one idle connection: HTTP/2 state, its task, and socket buffers charged to the cgroup.
+pub const CONNECTION_BYTES: u64 = 32 * KIB;
+
+/// Memory of one upload: two parts in flight and one being filled.
+pub const UPLOAD_BYTES: u64 = 16 * MIB;
+
+/// Minimum budget for produced bytes and for fetched bytes. Below it, a few clients with large
+/// batches would wait for each other.
+pub const IN_FLIGHT_BYTES_MIN: u64 = 16 * MIB;
+
+/// The request memory divided by this is kept for the cluster's internal requests: half for
+/// replication, half for forwarded requests.
+const PEERS_DIVISOR: u64 = 4;
+
+/// Percentage of the memory left after all minimums that produce and fetch each get.
+const SHARE_PERCENT: u64 = 30;
+
+/// The minimum for consumer groups, about 1,000 small ones. Part of [`BASELINE_BYTES`].
+const GROUPS_BYTES_MIN: u64 = 4 * MIB;
+
+/// The groups' percentage of the memory above the minima.
+const GROUPS_PERCENT: u64 = 15;
+
+/// The minimum for followers: a window and an ordinary response for each of two leaders. Part of [`BASELINE_BYTES`].
+const FOLLOWERS_BYTES_MIN: u64 = 4 * MIB;
+
+/// The followers' percentage of the memory above the minima.
+const FOLLOWERS_PERCENT: u64 = 5;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MemoryLimit {
+    /// Bytes that this process may use.
+    pub bytes: u64,
+    pub source: LimitSource,
+}
+
+/// The origin of a memory limit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum LimitSource {
+    /// The setting `memory.limit_bytes`.
+    Setting,
+    /// A cgroup, with the path of its limit file.
+    Cgroup(PathBuf),
+    /// No limit is set, so half of the machine's memory is used: the broker rarely runs alone, and
+    /// the page cache serves its reads.
+    HalfOfMachine,
+}
+
+impl fmt::Display for LimitSource {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            LimitSource::Setting => f.write_str("memory.limit_bytes"),
+            LimitSource::Cgroup(path) => path.display().fmt(f),
+            LimitSource::HalfOfMachine => f.write_str("half of this machine's memory"),
+        }
+    }
+}
+
+/// The settings that determine the minimum memory.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct MemoryNeeds {
+    /// Maximum number of partitions on this broker.
+    pub partitions_max: u64,
+    /// Maximum number of concurrent client connections.
+    pub connections_max: u64,
+    /// The largest batch that new topics accept by default.
+    pub message_bytes_max: u64,
+    /// Maximum size of a fetch response.
+    pub fetch_bytes_max: u64,
+    /// Size of the tier cache; 0 without a tier.
+    pub tier_cache_bytes: u64,
+    /// Number of concurrent segment uploads.
+    pub tier_uploads: u64,
+}
+
+/// The memory limit, divided. The parts add up to `limit.bytes`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MemorySplit {
+    pub limit: MemoryLimit,
+    /// The process itself.
+    pub baseline_bytes: u64,
+    /// Partition state: the partition limit times [`PARTITION_BYTES`].
+    pub partitions_bytes: u64,
+    /// Idle connections: the connection limit times [`CONNECTION_BYTES`].
+    pub connections_bytes: u64,
+    /// The tier cache, plus [`UPLOAD_BYTES`] for each concurrent upload.
+    pub tier_bytes: u64,
+    /// Batches received and not yet acknowledged, over all connections.
+    pub produce_bytes: u64,
+    /// In-flight requests between brokers.
+    pub peers_bytes: u64,
+    /// Batches read and not yet sent to the client, over all connections.
+    pub fetch_bytes: u64,
+    /// Fetch responses from leaders, until their batches are appended.
+    pub followers_bytes: u64,
+    /// Members and offsets of the consumer groups that this broker coordinates.
+    pub groups_bytes: u64,
+    /// Left free for the page cache.
+    pub unassigned_bytes: u64,
+}
+
+/// The memory limit is smaller than what the settings need.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "the memory limit of {} MiB ({}) is too small: these settings need at least {} MiB ({} MiB for \
+     the process, {} MiB for limits.partitions_max, {} MiB for limits.connections_max, {} MiB for \
+     batches in flight, {} MiB for the tier). Raise the limit, or lower limits.partitions_max, \
+     limits.connections_max, topics.message_bytes_max, limits.fetch_bytes_max, tier.cache_bytes or \
+     tier.upload_concurrency",
+    limit.bytes / MIB,
+    limit.source,
+    minimum_bytes.div_ceil(MIB),
+    BASELINE_BYTES / MIB,
+    partitions_bytes.div_ceil(MIB),
+    connections_bytes.div_ceil(MIB),
+    in_flight_bytes.div_ceil(MIB),
+    tier_bytes.div_ceil(MIB)
+)]
+pub struct MemoryLimitTooSmall {
+    pub limit: MemoryLimit,
+    /// The smallest limit that these settings allow.
+    pub minimum_bytes: u64,
+    /// The part of the minimum for partitions.
+    pub partitions_bytes: u64,
+    /// The part of the minimum for connections.
+    pub connections_bytes: u64,
+    /// The part of the minimum for produce and fetch together.
+    pub in_flight_bytes: u64,
+    /// The part of the minimum for the tier.
+    pub tier_bytes: u64,
+}
+
+impl MemorySplit {
+    /// Divides a limit.
+    ///
+    /// Produce must hold four of the largest batches and fetch two of the largest answers, each at
+    /// least [`IN_FLIGHT_BYTES_MIN`], so that one client cannot take all of it. What is left after
+    /// these minima goes to produce, fetch, followers, groups and the page cache.
+    ///
+    /// # Errors
+    /// When the parts do not fit.
+    pub fn divide(
+        limit: &MemoryLimit,
+        needs: &MemoryNeeds,
+    ) -> Result<MemorySplit, MemoryLimitTooSmall> {
+        let partitions_bytes = needs.partitions_max * PARTITION_BYTES;
+        let connections_bytes = needs.connections_max * CONNECTION_BYTES;
+        let produce_bytes_min = IN_FLIGHT_BYTES_MIN.max(4 * needs.message_bytes_max);
+        let fetch_bytes_min = IN_FLIGHT_BYTES_MIN.max(2 * needs.fetch_bytes_max);
+        let in_flight_bytes = produce_bytes_min + fetch_bytes_min;
+        let tier_bytes = needs.tier_cache_bytes + needs.tier_uploads * UPLOAD_BYTES;
+        let minimum_bytes =
+            BASELINE_BYTES + partitions_bytes + connections_bytes + in_flight_bytes + tier_bytes;
+        let Some(remainder) = limit.bytes.checked_sub(minimum_bytes) else {
+            return Err(MemoryLimitTooSmall {
+                limit: limit.clone(),
+                minimum_bytes,
+                partitions_bytes,
+                connections_bytes,
+                in_flight_bytes,
+                tier_bytes,
+            });
+        };
+        let share = remainder / 100 * SHARE_PERCENT;
+        let requests_bytes = produce_bytes_min + share;
+        let peers_bytes = requests_bytes / PEERS_DIVISOR;
+        let followers_extra = remainder / 100 * FOLLOWERS_PERCENT;
+        let groups_extra = remainder / 100 * GROUPS_PERCENT;
+        Ok(MemorySplit {
+            limit: limit.clone(),
+            baseline_bytes: BASELINE_BYTES - FOLLOWERS_BYTES_MIN - GROUPS_BYTES_MIN,
+            partitions_bytes,
+            connections_bytes,
+            tier_bytes,
+            produce_bytes: requests_bytes - peers_bytes,
+            peers_bytes,
+            fetch_bytes: fetch_bytes_min + share,
+            followers_bytes: FOLLOWERS_BYTES_MIN + followers_extra,
+            groups_bytes: GROUPS_BYTES_MIN + groups_extra,
+            unassigned_bytes: remainder - 2 * share - followers_extra - groups_extra,
+        })
+    }
+
+    /// Returns the maximum size of a Kafka produce request. A request that exceeds the produce
+    /// share takes all of it, and displaces page cache for the rest.
+    pub fn kafka_produce_bytes_max(&self) -> usize {
+        // Followers and groups rarely fill their shares, and the page cache uses the rest.
+        let spare =
+            self.followers_bytes - FOLLOWERS_BYTES_MIN + self.groups_bytes - GROUPS_BYTES_MIN;
+        let available = self.produce_bytes + self.unassigned_bytes + spare;
+        available.clamp(KAFKA_PRODUCE_BYTES_MIN, KAFKA_PRODUCE_BYTES_MAX) as usize
+    }
+
+    /// Half of the followers' share. Their connections divide it into HTTP/2 receive windows.
+    pub fn follower_windows_bytes(&self) -> u64 {
+        self.followers_bytes / 2
+    }
+
+    /// Returns the parts with their labels, in field order.
+    pub fn parts(&self) -> [(&'static str, u64); 10] {
+        [
+            ("the process itself", self.baseline_bytes),
+            ("partitions", self.partitions_bytes),
+            ("idle connections", self.connections_bytes),
+            ("the tier", self.tier_bytes),
+            ("produce in flight", self.produce_bytes),
+            ("the cluster's own requests", self.peers_bytes),
+            ("fetch in flight", self.fetch_bytes),
+            ("followers' fetch buffers", self.followers_bytes),
+            ("consumer groups", self.groups_bytes),
+            ("page cache", self.unassigned_bytes),
+        ]
+    }
+}

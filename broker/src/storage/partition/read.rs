@@ -1,0 +1,254 @@
+//! Reads from partitions: resolves positions to offsets, and reads batches below the high
+//! watermark.
+
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+use headwater_log::{LogError, ReadSlice};
+use headwater_record::{LeaderEpoch, Offset};
+
+use super::handle::PartitionHandle;
+use super::published::PublishedState;
+use super::tail::{TailCache, TailRead};
+use crate::runtime::error::BrokerError;
+use crate::runtime::limits::DECODED_BYTES_MAX;
+
+/// A position in a partition to read from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Position {
+    /// An exact offset.
+    Offset(i64),
+    /// The first record at or after this time, in milliseconds since the epoch.
+    Timestamp(i64),
+    /// The log start offset.
+    Earliest,
+    /// The high watermark.
+    Latest,
+    /// This many offsets before the high watermark.
+    Last(u64),
+}
+
+/// A local partition: its name for messages, and its handle.
+#[derive(Clone)]
+pub struct PartitionRef {
+    /// `namespace/name`.
+    pub topic: Arc<str>,
+    pub partition: u32,
+    pub handle: Arc<PartitionHandle>,
+}
+
+/// A partition's offsets, as reported in responses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Bounds {
+    /// The oldest offset that can be read.
+    pub log_start: Offset,
+    /// All records below this offset are committed.
+    pub high_watermark: Offset,
+    /// The leader's current epoch.
+    pub leader_epoch: LeaderEpoch,
+}
+
+/// A position resolved to an offset.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ResolvedPosition {
+    pub offset: Offset,
+    /// The record's timestamp, if a timestamp lookup found a record.
+    pub timestamp_ms: Option<i64>,
+    /// The partition's offsets at the time of the lookup.
+    pub bounds: Bounds,
+}
+
+impl PublishedState {
+    fn bounds(&self) -> Bounds {
+        Bounds {
+            log_start: self.view.log_start(),
+            high_watermark: self.high_watermark,
+            leader_epoch: self.leader_epoch.unwrap_or_default(),
+        }
+    }
+}
+
+impl PartitionRef {
+    /// Returns the published state, if this broker leads the partition.
+    pub fn published(&self) -> Result<Arc<PublishedState>, BrokerError> {
+        self.published_as_leader().ok_or_else(|| self.offline())
+    }
+
+    /// Builds the error for a partition that this broker currently cannot serve.
+    pub fn offline(&self) -> BrokerError {
+        BrokerError::PartitionOffline {
+            topic: self.topic.to_string(),
+            partition: self.partition,
+        }
+    }
+
+    /// Returns the published state only on the leader. A follower may lag behind what readers have
+    /// already seen.
+    fn published_as_leader(&self) -> Option<Arc<PublishedState>> {
+        let published = self.handle.published();
+        published.filter(|published| published.leader_epoch.is_some())
+    }
+
+    /// Returns the partition's offsets.
+    pub fn bounds(&self) -> Result<Bounds, BrokerError> {
+        Ok(self.published()?.bounds())
+    }
+
+    /// Returns an error if the topic does not have the expected `id`. An empty `id` matches any
+    /// topic.
+    pub fn check_topic(&self, id: &str) -> Result<(), BrokerError> {
+        let actual = self.handle.key.topic;
+        if id.is_empty() || id == actual.to_string() {
+            return Ok(());
+        }
+        Err(BrokerError::TopicReplaced {
+            topic: self.topic.to_string(),
+            id: actual,
+        })
+    }
+
+    /// Returns an error if the reader's leader epoch is not the current one.
+    pub fn check_epoch(&self, requested: Option<LeaderEpoch>) -> Result<(), BrokerError> {
+        let actual = self.bounds()?.leader_epoch;
+        match requested {
+            Some(requested) if requested != actual => {
+                Err(BrokerError::WrongEpoch { requested, actual })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the largest epoch at or below `requested` and its end offset, for a reader that
+    /// checks whether its position was truncated. `None` for a future epoch. Readers may also hold
+    /// epochs in which the log has no records.
+    pub fn epoch_end(
+        &self,
+        requested: LeaderEpoch,
+    ) -> Result<Option<(LeaderEpoch, Offset)>, BrokerError> {
+        let published = self.published()?;
+        let view = &published.view;
+        Ok(match requested.cmp(&published.bounds().leader_epoch) {
+            Ordering::Greater => None,
+            Ordering::Equal => Some((requested, view.end())),
+            Ordering::Less => view
+                .epoch_end(requested)
+                .or(Some((requested, view.epochs_start()))),
+        })
+    }
+
+    /// Resolves a position. Blocks for a timestamp, which needs a disk read.
+    pub fn resolve(&self, position: Position) -> Result<ResolvedPosition, BrokerError> {
+        let published = self.published()?;
+        let bounds = published.bounds();
+        let at = |offset| ResolvedPosition {
+            offset,
+            timestamp_ms: None,
+            bounds,
+        };
+        match position {
+            Position::Offset(requested) => self.in_range(requested, bounds).map(at),
+            Position::Earliest => Ok(at(bounds.log_start)),
+            Position::Latest => Ok(at(bounds.high_watermark)),
+            Position::Last(count) => {
+                let start = bounds.high_watermark.get().saturating_sub(count);
+                Ok(at(Offset::new(start).max(bounds.log_start)))
+            }
+            Position::Timestamp(target_ms) => {
+                let found = published
+                    .view
+                    .find_time(target_ms, bounds.high_watermark, DECODED_BYTES_MAX)
+                    .map_err(|source| self.read_error(source, bounds))?;
+                Ok(
+                    found.map_or(at(bounds.high_watermark), |(offset, timestamp_ms)| {
+                        ResolvedPosition {
+                            timestamp_ms: Some(timestamp_ms),
+                            ..at(offset)
+                        }
+                    }),
+                )
+            }
+        }
+    }
+
+    fn in_range(&self, requested: i64, bounds: Bounds) -> Result<Offset, BrokerError> {
+        Offset::from_i64(requested)
+            .filter(|offset| (bounds.log_start..=bounds.high_watermark).contains(offset))
+            .ok_or_else(|| BrokerError::OffsetOutOfRange {
+                topic: self.topic.to_string(),
+                partition: self.partition,
+                requested,
+                start: bounds.log_start,
+                end: bounds.high_watermark,
+            })
+    }
+
+    /// Reads batches below the high watermark, starting with the one that contains `from`. Returns
+    /// at least one if any is available. Blocks.
+    pub fn read(&self, from: Offset, bytes_max: usize) -> Result<(ReadSlice, Bounds), BrokerError> {
+        let published = self.published()?;
+        let bounds = published.bounds();
+        self.in_range(from.to_i64(), bounds)?;
+        if from == bounds.high_watermark {
+            let empty = ReadSlice {
+                bytes: bytes::Bytes::new(),
+                next_offset: from,
+            };
+            return Ok((empty, bounds));
+        }
+        let slice = published
+            .view
+            .read(from, bounds.high_watermark, bytes_max)
+            .map_err(|source| self.read_error(source, bounds))?;
+        Ok((slice, bounds))
+    }
+
+    /// Non-blocking read. Returns `None` if it would wait for the disk; use [`PartitionRef::read`]
+    /// then. Reuses what another reader has just read.
+    pub fn read_now(
+        &self,
+        from: Offset,
+        bytes_max: usize,
+        tails: &TailCache,
+    ) -> Option<(ReadSlice, Bounds)> {
+        let published = self.published_as_leader()?;
+        let bounds = published.bounds();
+        let slice = match from == bounds.high_watermark {
+            true => ReadSlice {
+                bytes: bytes::Bytes::new(),
+                next_offset: from,
+            },
+            // The records may be cached, but have been deleted since.
+            false if from < bounds.log_start => return None,
+            false => {
+                let (view, limit) = (&published.view, bounds.high_watermark);
+                let key = TailRead {
+                    publisher_id: self.handle.publisher.id,
+                    generation: view.generation(),
+                    from,
+                    limit,
+                };
+                tails.get(key, bytes_max, || view.read_nowait(from, limit, bytes_max))?
+            }
+        };
+        Some((slice, bounds))
+    }
+
+    fn read_error(&self, source: LogError, bounds: Bounds) -> BrokerError {
+        match source {
+            LogError::OutOfRange {
+                requested, start, ..
+            } => BrokerError::OffsetOutOfRange {
+                topic: self.topic.to_string(),
+                partition: self.partition,
+                requested: requested.to_i64(),
+                start,
+                end: bounds.high_watermark,
+            },
+            source => BrokerError::Read {
+                topic: self.topic.to_string(),
+                partition: self.partition,
+                source,
+            },
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! The location of a partition's leader: this broker or a remote one.
+
+use std::sync::Arc;
+
+use headwater_core::ids::BrokerId;
+use headwater_log::PartitionKey;
+
+use super::read::{Bounds, PartitionRef};
+use crate::runtime::error::BrokerError;
+
+/// The location of a partition's leader.
+#[derive(Clone)]
+pub enum Route {
+    /// This broker leads the partition.
+    Local(PartitionRef),
+    /// Another broker leads the partition.
+    Remote(RemotePartition),
+}
+
+/// A partition that another broker leads.
+#[derive(Clone)]
+pub struct RemotePartition {
+    /// `namespace/name`.
+    pub topic: Arc<str>,
+    /// The partition.
+    pub key: PartitionKey,
+    pub leader: BrokerId,
+}
+
+impl Route {
+    /// The partition's topic, `namespace/name`.
+    pub fn topic(&self) -> &Arc<str> {
+        match self {
+            Route::Local(partition) => &partition.topic,
+            Route::Remote(elsewhere) => &elsewhere.topic,
+        }
+    }
+
+    /// The partition.
+    pub fn key(&self) -> PartitionKey {
+        match self {
+            Route::Local(partition) => partition.handle.key,
+            Route::Remote(elsewhere) => elsewhere.key,
+        }
+    }
+
+    /// Returns an error if the topic does not have the expected `id`. An empty `id` matches any
+    /// topic.
+    pub fn check_topic(&self, id: &str) -> Result<(), BrokerError> {
+        let actual = self.key().topic;
+        if id.is_empty() || id == actual.to_string() {
+            return Ok(());
+        }
+        Err(BrokerError::TopicReplaced {
+            topic: self.topic().to_string(),
+            id: actual,
+        })
+    }
+
+    /// Returns the partition's offsets if it is local and open.
+    pub fn bounds(&self) -> Option<Bounds> {
+        match self {
+            Route::Local(partition) => partition.bounds().ok(),
+            Route::Remote(_) => None,
+        }
+    }
+}

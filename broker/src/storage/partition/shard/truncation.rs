@@ -1,0 +1,39 @@
+//! Truncates a follower's log where it diverges from the leader's.
+//!
+//! Truncation lowers the partition's sync mark, and the syncer writes a round's marks after it has
+//! reported the round as done. A log is therefore truncated only when no round is running and the
+//! last round's marks are written. An empty round, which the syncer starts only after writing them,
+//! signals that.
+
+use super::Shard;
+use crate::storage::partition::round::Round;
+
+impl Shard {
+    /// Runs the pending truncations, unless the syncer may be working on one of these logs. Blocks
+    /// for several syncs, which is acceptable because truncation is rare and changes all state
+    /// about the log's end.
+    pub(super) fn truncate_logs(&mut self) {
+        if self.round_running || self.marks_are_due || self.env.storage.has_failed() {
+            return;
+        }
+        for key in std::mem::take(&mut self.truncations) {
+            let Some(slot) = self.slots.get_mut(&key) else {
+                continue;
+            };
+            if let Err(error) = slot.replica.truncate() {
+                return self.env.storage.fail(&error);
+            }
+            // Step the replica, so that it emits the resulting outputs.
+            if slot.inbox.is_empty() {
+                self.touched.push(key);
+            }
+        }
+        self.step_replicas();
+    }
+
+    /// Sends an empty round, whose completion shows that the previous round's marks are written.
+    pub(super) fn await_marks(&mut self) {
+        self.round_running = true;
+        self.syncer.send(Round::default());
+    }
+}
