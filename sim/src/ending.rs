@@ -9,7 +9,7 @@ use crate::bucket::BucketClient;
 use crate::simulation::{ProcessId, Simulation};
 
 /// A process id for actions that an operator performs by hand.
-const NOBODY: ProcessId = ProcessId(u64::MAX);
+const INSPECTOR: ProcessId = ProcessId(u64::MAX);
 
 /// Deadline for the system to settle, in virtual time.
 const SETTLE_MS_MAX: u64 = 4 * 3_600_000;
@@ -79,7 +79,7 @@ impl Simulation {
     pub(crate) fn unsettled(&self) -> Option<String> {
         let process = self.leader.and_then(|leader| self.processes.get(&leader));
         let Some(process) = process else {
-            return Some("nobody leads".to_owned());
+            return Some("there is no leader".to_owned());
         };
         let unanswered = process.appends.len();
         if unanswered > 0 {
@@ -113,7 +113,7 @@ impl Simulation {
         if left.is_empty() {
             None
         } else {
-            Some(format!("these are named by nobody: {left:?}"))
+            Some(format!("unreferenced objects: {left:?}"))
         }
     }
 
@@ -174,7 +174,7 @@ impl Simulation {
             chunk_bytes: 1 << 16,
             meta_bytes: 1 << 16,
         };
-        let store = BucketClient::new(self.world.clone(), NOBODY);
+        let store = BucketClient::new(self.world.clone(), INSPECTOR);
         let tier = Tier::new(Arc::new(store), other, limits);
         let world = self.world.clone();
         let fence = async move {
@@ -190,7 +190,7 @@ impl Simulation {
                 })
                 .await;
         };
-        self.spawn(NOBODY, fence);
+        self.spawn(INSPECTOR, fence);
         self.run_for(3_600_000);
     }
 
@@ -208,12 +208,12 @@ impl Simulation {
             chunk_bytes: 1 << 16,
             meta_bytes: 1 << 16,
         };
-        let store = BucketClient::new(self.world.clone(), NOBODY);
+        let store = BucketClient::new(self.world.clone(), INSPECTOR);
         let tier = Tier::new(Arc::new(store), cluster, limits);
         let (world, grace_ms) = (self.world.clone(), self.settings.grace_ms);
         let fence = FenceWatch::default();
         fence.update_members(self.metadata.members(u64::MAX));
-        self.spawn(NOBODY, async move {
+        self.spawn(INSPECTOR, async move {
             delete_all(&tier, &fence, topic, &world, grace_ms).await;
             world
                 .ask(0, |simulation| simulation.metadata.confirm_deleted())

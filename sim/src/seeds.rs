@@ -24,7 +24,9 @@ pub fn each<O>(
                         break;
                     }
                     let outcome = run(seed);
-                    let mut take = take.lock().expect("nobody panics with it");
+                    let mut take = take
+                        .lock()
+                        .expect("no worker panics while holding the lock");
                     if take(seed, outcome).is_break() {
                         next.store(seeds.end, Ordering::Relaxed);
                     }

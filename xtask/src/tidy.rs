@@ -2,9 +2,11 @@
 
 mod dependencies;
 mod documents;
+mod layers;
 mod layout;
 mod leftovers;
 mod reasons;
+mod wording;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -331,7 +331,7 @@ impl Simulation {
     /// completed and synced.
     fn stop_if_done(&mut self, id: BrokerId) -> bool {
         let now_ms = self.now_ms;
-        let process = self.process(id).expect("it goes on");
+        let process = self.process(id).expect("the broker is running");
         let since_ms = process.stopping_since_ms.expect("it was told to stop");
         let is_fenced = process
             .quorum
@@ -354,7 +354,7 @@ impl Simulation {
             return is_late;
         }
         let broker = self.brokers.get_mut(&id).expect("it is one of them");
-        let mut process = broker.process.take().expect("it goes on");
+        let mut process = broker.process.take().expect("the broker is running");
         let (_, storage) = process.open.take().expect("it has partitions");
         broker.ends = storage.ends();
         storage.close();

@@ -193,7 +193,7 @@ impl Simulation {
 
     fn cut(&mut self, from: BrokerId, to: BrokerId, ms: u64) {
         self.network.cut(from, to);
-        self.after(ms, Event::Mend(from, to));
+        self.after(ms, Event::Heal(from, to));
     }
 
     fn begin_stop(&mut self, id: BrokerId) -> bool {
@@ -251,7 +251,7 @@ impl Simulation {
     pub(super) fn end_faults(&mut self) {
         self.note(format_args!("faults end"));
         self.weather.strikes.clear();
-        self.network.mend_all();
+        self.network.heal_all();
         for broker in self.brokers.values_mut() {
             (broker.still_until_ms, broker.slow_until_ms) = (0, 0);
             if let Some(process) = &mut broker.process {

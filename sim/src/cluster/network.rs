@@ -66,7 +66,7 @@ impl Network {
         self.cut.insert((from, to));
     }
 
-    pub(super) fn mend(&mut self, from: BrokerId, to: BrokerId) {
+    pub(super) fn heal(&mut self, from: BrokerId, to: BrokerId) {
         self.cut.remove(&(from, to));
     }
 
@@ -75,7 +75,7 @@ impl Network {
     }
 
     /// Heals all network faults.
-    pub(super) fn mend_all(&mut self) {
+    pub(super) fn heal_all(&mut self) {
         *self = Network::default();
     }
 }

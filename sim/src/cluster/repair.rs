@@ -35,7 +35,11 @@ impl Simulation {
             ))
         });
         for (key, disposal) in due.collect::<Vec<_>>() {
-            let is_disk_idle = self.storage(id).expect("it goes on").rounds.are_idle();
+            let is_disk_idle = self
+                .storage(id)
+                .expect("the broker is running")
+                .rounds
+                .are_idle();
             match disposal {
                 Disposal::Delete if is_disk_idle => drop(self.delete_replica(id, key)),
                 Disposal::Reset if is_disk_idle => self.reopen_empty(id, key),
@@ -54,7 +58,11 @@ impl Simulation {
         let all: Vec<_> = slots.map(|(key, slot)| (*key, slot.condition)).collect();
         let mut conditions = Vec::new();
         for (key, condition) in all {
-            let is_disk_idle = self.storage(id).expect("it goes on").rounds.are_idle();
+            let is_disk_idle = self
+                .storage(id)
+                .expect("the broker is running")
+                .rounds
+                .are_idle();
             match image.repair(key, id, condition) {
                 Some(Repair::YieldLeadership | Repair::TakeOffline | Repair::BringOnline) => {
                     conditions.push((key, condition));

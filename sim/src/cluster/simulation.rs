@@ -36,7 +36,7 @@ pub(super) enum Event {
     LookAfterTopics,
     Strike,
     /// A directed link is healed.
-    Mend(BrokerId, BrokerId),
+    Heal(BrokerId, BrokerId),
     /// A broker's large messages arrive again.
     MendMtu(BrokerId),
 }
@@ -120,7 +120,7 @@ impl Simulation {
                 Event::LookAfterTopics => self.look_after_topics(),
                 Event::MendMtu(broker) => _ = self.network.loses_records.remove(&broker),
                 Event::Strike => self.strike(),
-                Event::Mend(from, to) => self.network.mend(from, to),
+                Event::Heal(from, to) => self.network.heal(from, to),
             }
         }
         self.now_ms = end_ms;

@@ -115,7 +115,7 @@ impl Storage {
         let (trash, unknown) = Trash::open(env.clone(), fate).expect("topics can be listed");
         assert!(
             unknown.iter().all(|name| may_be_unknown(name)),
-            "nobody knows the topics {unknown:?}"
+            "unknown topics {unknown:?}"
         );
         Storage {
             env,
@@ -183,7 +183,7 @@ impl Storage {
 impl Simulation {
     /// Reconciles a broker's partitions with its newest image.
     pub(super) fn reconcile(&mut self, id: BrokerId) {
-        let process = self.process(id).expect("it goes on");
+        let process = self.process(id).expect("the broker is running");
         process.has_news = false;
         let image = process.quorum.image().clone();
         let own = image.broker(id);
@@ -223,7 +223,7 @@ impl Simulation {
             Arc::new(self.brokers[&id].disk.clone()),
             self.shrunk.clone(),
         );
-        let process = self.process(id).expect("it goes on");
+        let process = self.process(id).expect("the broker is running");
         process
             .identity
             .prune_incarnations(process.incarnation)
@@ -271,7 +271,7 @@ impl Simulation {
         role: Role,
     ) {
         let now_ms = self.now_ms;
-        let process = self.process(id).expect("it goes on");
+        let process = self.process(id).expect("the broker is running");
         let now = process.now(now_ms);
         let storage = process.storage().expect("it was opened");
         let opened = Log::open(&storage.env, key, config.log.clone(), now, false);

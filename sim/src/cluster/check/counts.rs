@@ -106,7 +106,7 @@ impl fmt::Display for Counts {
             (self.leader_changes.values().sum(), "changes of leader"),
             (self.in_sync_shrank, "in-sync sets that shrank"),
             (self.in_sync_grew, "in-sync sets that grew"),
-            (self.cuts, "logs that were cut or begun anew"),
+            (self.cuts, "logs that were truncated or reset"),
             (self.losses, "losses that durability `replicated` allows"),
         ];
         for (fault, count) in &self.faults {

@@ -149,7 +149,7 @@ impl Producer {
     }
 
     /// Abandons the batches in flight and continues under a new producer id.
-    fn begin_anew(&mut self, next_id: i64) {
+    fn reinitialize(&mut self, next_id: i64) {
         self.sent.clear();
         self.next_sequence = 0;
         self.id = self.id.map(|_| next_id);
@@ -204,7 +204,7 @@ impl Simulation {
         let is_old = |sent: &Sent| now_ms >= sent.created_ms + DELIVERY_MS;
         let is_done = producer.kind == Kind::ShortLived && producer.sent.is_empty();
         if is_done || producer.sent.front().is_some_and(is_old) {
-            producer.begin_anew(self.check.counts.next_producer_id());
+            producer.reinitialize(self.check.counts.next_producer_id());
         }
         let is_lost = |sent: &Sent| {
             let attempt = sent.attempt;
@@ -315,7 +315,7 @@ impl Simulation {
                 Some(Attempt {
                     was_first: true, ..
                 }),
-            ) => producer.begin_anew(self.check.counts.next_producer_id()),
+            ) => producer.reinitialize(self.check.counts.next_producer_id()),
             (Err(_), _) => producer.sent[at].attempt = None,
         }
         producer.pause_until_ms = now_ms + 50;

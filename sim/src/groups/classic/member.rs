@@ -133,13 +133,13 @@ impl Simulation {
     fn act(&mut self, place: usize) {
         let now_ms = self.now_ms;
         let member = &mut self.classic.members[place];
-        let patience_ms = match member.step {
+        let timeout_ms = match member.step {
             Step::Join | Step::Sync(_) => u64::from(REBALANCE_TIMEOUT_MS) + 5_000,
             Step::Fetch(_) | Step::Read => 3_000,
         };
         let is_late = member
             .asked_ms
-            .is_some_and(|asked_ms| asked_ms + patience_ms < now_ms);
+            .is_some_and(|asked_ms| asked_ms + timeout_ms < now_ms);
         if member.broken || is_late {
             member.connection += 1;
             member.broken = false;
