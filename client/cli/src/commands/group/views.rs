@@ -9,7 +9,7 @@ use headwater_client::types::{
 use serde::Serialize;
 
 use crate::output::{Printable, columns, key_values};
-use crate::units::{format_count, format_duration};
+use crate::units::{format_count, format_duration, pluralize};
 
 /// Placeholder for a missing value in tables.
 const NONE: &str = "-";
@@ -254,11 +254,11 @@ impl From<GetGroupResponse> for LagView {
 
 impl Printable for LagView {
     fn table(&self) -> String {
-        let total = format_count(self.lag.unsigned_abs());
+        let total = pluralize(self.lag.unsigned_abs(), "record");
         if self.partitions.is_empty() {
             "the group reads no partition and has no offset".to_owned()
         } else {
-            format!("{}\n\n{total} records wait", partitions(&self.partitions))
+            format!("{}\n\ntotal lag: {total}", partitions(&self.partitions))
         }
     }
 
