@@ -1,13 +1,13 @@
-//! The wire contract in Rust: messages, clients and servers made from
-//! `proto/headwater/v1` and `proto/headwater/internal`.
+//! The wire contract in Rust: messages, clients and servers generated from `proto/headwater/v1` and
+//! `proto/headwater/internal`.
 //!
 //! Everything in `src/gen` is generated and committed, so that a build needs no protocol compiler.
-//! After a change of a `.proto` file run `cargo xtask codegen`; a test fails if that was forgotten.
-//! Fields of type `bytes` are [`bytes::Bytes`], so that a batch passes through without a copy.
+//! After changing a `.proto` file, run `cargo xtask codegen`; a test fails otherwise. Fields of
+//! type `bytes` are [`bytes::Bytes`], so that batches are not copied.
 //!
-//! This crate holds no logic but [`framing`], by which both sides pass batches on without copying them, and the way through a
-//! topic's settings by their table. What the messages mean stands in the `.proto` files; their comments are the documentation
-//! below.
+//! The only logic in this crate is [`framing`], which sends and receives batches without copying,
+//! and table-driven access to a topic's settings. The messages are documented by their comments in
+//! the `.proto` files.
 
 pub mod framing;
 mod topic_config;

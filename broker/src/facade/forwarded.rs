@@ -28,18 +28,18 @@ impl ForwardHandler for Broker {
         &self,
         partition: PartitionRef,
         batch: Batch,
-        terms: AppendOptions,
+        options: AppendOptions,
         route: ReplyRoute,
         memory: OwnedSemaphorePermit,
     ) {
         let request = ProduceRequest {
             partition: Route::Local(partition),
             batch,
-            acks: terms.acks,
-            expected_offset: terms.expected_offset,
-            order: terms.order,
-            duplicate_match: terms.duplicate_if,
-            pipeline: terms.pipeline,
+            acks: options.acks,
+            expected_offset: options.expected_offset,
+            order: options.order,
+            duplicate_match: options.duplicate_if,
+            pipeline: options.pipeline,
         };
         Broker::append(self, request, route, memory);
     }

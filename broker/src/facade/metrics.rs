@@ -12,15 +12,15 @@ impl Broker {
     /// Samples the gauges. Visits every partition, so it belongs on a blocking thread.
     pub fn refresh_metrics(&self) {
         let space = self.storage.space();
-        let shown = self
+        let published = self
             .registry
             .handles()
             .into_iter()
             .filter_map(|handle| handle.published());
-        let sum = shown.fold((0, 0), |(bytes, segments), shown| {
+        let sum = published.fold((0, 0), |(bytes, segments), published| {
             (
-                bytes + shown.size_bytes as i64,
-                segments + shown.segments as i64,
+                bytes + published.size_bytes as i64,
+                segments + published.segments as i64,
             )
         });
         let metrics = &self.metrics;

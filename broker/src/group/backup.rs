@@ -1,4 +1,4 @@
-//! Committed offsets on their way into the tier.
+//! Backs up committed offsets to the tier.
 
 use std::collections::BTreeMap;
 

@@ -59,7 +59,7 @@ pub(crate) struct MonitorParts {
     pub(crate) contact: watch::Sender<Contact>,
 }
 
-/// Keeps the contact and the readiness current. Never returns.
+/// Keeps the quorum contact and the readiness state up to date. Never returns.
 pub(crate) async fn monitor(parts: MonitorParts, readiness: watch::Sender<Readiness>) {
     let mut previous = Contact::Connected;
     loop {

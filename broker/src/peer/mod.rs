@@ -1,6 +1,6 @@
 //! All traffic between brokers: connections, clients, services and their wire formats.
 //!
-//! This module lies below the facade, which calls its clients. Services that need the serving broker reach it through
+//! This module is layered below the facade, which calls its clients. Services that need the serving broker reach it through
 //! `ForwardHandler` and `LocalReplicas`. `protocol/grpc/internal.rs` mounts them on the internal listener.
 
 mod connections;

@@ -37,7 +37,7 @@ pub struct HttpState {
     pub readiness: watch::Receiver<Readiness>,
 }
 
-/// Serves until `stop` is done, and then what has begun for a second more.
+/// Serves until `stop` completes, then gives in-flight requests one more second.
 pub(crate) async fn serve(
     listener: TcpListener,
     state: HttpState,
@@ -50,8 +50,9 @@ pub(crate) async fn serve(
         .route("/readyz", get(readyz))
         .route("/version", get(version))
         .with_state(state);
-    let places = ConnectionLimit::new(HTTP_CONNECTIONS_MAX, Default::default(), Default::default());
-    let mut incoming = Incoming::new(listener, places);
+    let connection_limit =
+        ConnectionLimit::new(HTTP_CONNECTIONS_MAX, Default::default(), Default::default());
+    let mut incoming = Incoming::new(listener, connection_limit);
     let mut connections = JoinSet::new();
     tokio::pin!(stop);
     loop {

@@ -175,9 +175,12 @@ impl TieredBroker {
     pub(crate) fn run_failing(&self, arguments: &[&str]) -> (i32, String) {
         let output = headwater(&self.broker.endpoint(), arguments);
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let said = text(&output.stdout) + &text(&output.stderr);
-        assert!(!output.status.success(), "headwater {arguments:?}: {said}");
-        (output.status.code().unwrap(), said)
+        let combined = text(&output.stdout) + &text(&output.stderr);
+        assert!(
+            !output.status.success(),
+            "headwater {arguments:?}: {combined}"
+        );
+        (output.status.code().unwrap(), combined)
     }
 
     fn try_run(&self, arguments: &[&str]) -> (bool, String, String) {

@@ -1,6 +1,6 @@
-//! The table of a topic's settings. A row here, a field in `TopicConfig` of the API and one in the resource `Topic` are a
-//! new setting; what was forgotten does not compile or fails a test. The persisted `TopicConfig` in
-//! `proto/headwater/storage/metadata/v1/types.proto` needs the field too.
+//! The table of topic settings. A new setting needs a row here and a field in the API's
+//! `TopicConfig`, in the `Topic` resource, and in the persisted `TopicConfig` of
+//! `proto/headwater/storage/metadata/v1/types.proto`. An omission fails to compile or fails a test.
 
 use crate::form::Form;
 

@@ -1,4 +1,5 @@
-//! Followers ask, leaders answer: as `broker/src/peer/replication` has it, with a message for each partition.
+//! Follower fetches and leader responses, modelled on `broker/src/peer/replication`, with one
+//! message per partition.
 
 use std::collections::BTreeMap;
 

@@ -22,7 +22,7 @@ impl Coordinator {
         self.groups.bytes() + self.classic.bytes()
     }
 
-    /// Applies to all later turns.
+    /// Applies to all later steps.
     pub fn set_memory_context(&mut self, context: MemoryContext) {
         if self.memory.is_restoring {
             self.loaded_bytes = self.memory_bytes();

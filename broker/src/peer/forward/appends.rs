@@ -1,4 +1,4 @@
-//! Batches on their way to the leaders of their partitions.
+//! Forwards batches to the leaders of their partitions.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::peer::Traffic;
 use crate::runtime::limits::FORWARD_RESPONSE_BYTES_MAX;
 use crate::storage::partition::reply::ReplyTo;
 
-/// What is handed on to one broker. Bounded by the memory that the batches hold.
+/// An entry in the queue for one broker. The memory reserved for the batches bounds the queue.
 pub(super) enum Outbound {
     Batch(Box<OutboundBatch>),
     /// A client's stream has ended.
@@ -28,15 +28,15 @@ pub(super) enum Outbound {
 
 pub(super) struct OutboundBatch {
     key: PartitionKey,
-    terms: AppendOptions,
+    options: AppendOptions,
     encoding: Encoding,
     batch: Batch,
     reply: ReplyTo,
 }
 
 impl Forwarding {
-    /// Hands a batch on. Its outcome comes as if it had been appended here; if the other broker is lost on the way, nobody
-    /// knows it.
+    /// Forwards a batch. `reply` receives the outcome as for a local append. If the connection
+    /// fails while the batch is in flight, the outcome is unknown.
     pub fn append(
         self: &Arc<Self>,
         leader: BrokerId,
@@ -44,7 +44,7 @@ impl Forwarding {
         append: Append,
         reply: ReplyTo,
     ) {
-        let terms = AppendOptions {
+        let options = AppendOptions {
             acks: append.acks,
             expected_offset: append.expected_offset,
             order: append.order,
@@ -53,7 +53,7 @@ impl Forwarding {
         };
         let outbound = Outbound::Batch(Box::new(OutboundBatch {
             key,
-            terms,
+            options,
             encoding: self.encoding(),
             batch: append.batch,
             reply,
@@ -61,14 +61,14 @@ impl Forwarding {
         let mut appends = self.appends.lock();
         let queue = appends.entry(leader).or_insert_with(|| {
             let (queue, outbound) = mpsc::unbounded_channel();
-            // Ends with what keeps the queue.
+            // The task ends when `Forwarding`, which owns the sender, is dropped.
             tokio::spawn(run(Arc::downgrade(self), leader, outbound));
             queue
         });
         drop(queue.send(outbound));
     }
 
-    /// A client's stream has ended; other brokers forget its order.
+    /// Notifies other brokers that a client's stream has ended, so they drop its ordering state.
     pub fn end_stream(&self, stream: OrderStream) {
         for queue in self.appends.lock().values() {
             drop(queue.send(Outbound::StreamEnded(stream)));
@@ -76,7 +76,7 @@ impl Forwarding {
     }
 }
 
-/// Keeps a stream to one broker while there is something for it.
+/// Sends the queue to one broker. Opens the stream on demand, and again after a failure.
 async fn run(
     forwarding: std::sync::Weak<Forwarding>,
     leader: BrokerId,
@@ -86,25 +86,25 @@ async fn run(
         let Some(forwarding) = forwarding.upgrade() else {
             return;
         };
-        let opened = open(&forwarding, leader).await;
+        let stream = open(&forwarding, leader).await;
         drop(forwarding);
-        let ended = match opened {
+        let error = match stream {
             Ok((requests, responses)) => {
                 send(leader, first, &mut outbound, requests, responses).await
             }
             Err(error) => {
                 fail_unsent(first);
-                while let Ok(waiting) = outbound.try_recv() {
-                    fail_unsent(waiting);
+                while let Ok(queued) = outbound.try_recv() {
+                    fail_unsent(queued);
                 }
                 error
             }
         };
-        tracing::info!(%leader, error = %ended, "cannot forward requests to this broker");
+        tracing::info!(%leader, %error, "cannot forward requests to this broker");
     }
 }
 
-/// It was never sent: whoever looks for the leader again may try again.
+/// Rejects a batch that was never sent, so the client can safely look up the leader and retry.
 fn fail_unsent(outbound: Outbound) {
     if let Outbound::Batch(outbound) = outbound {
         outbound.reply.send(Err(Rejection::NotLeader));
@@ -124,7 +124,8 @@ async fn open(
     Ok((requests, responses.await?))
 }
 
-/// Sends, and takes outcomes, until the stream ends. Who waits for an outcome then is told that nobody knows it.
+/// Sends batches and receives their outcomes until the stream ends. Pending replies are then
+/// dropped, which reports an unknown outcome.
 async fn send(
     leader: BrokerId,
     first: Outbound,
@@ -132,7 +133,7 @@ async fn send(
     requests: Requests,
     mut responses: Receiving<v1::AppendResponse>,
 ) -> Status {
-    let mut waiting: HashMap<u64, ReplyTo> = HashMap::new();
+    let mut pending: HashMap<u64, ReplyTo> = HashMap::new();
     let mut next = Some(first);
     let mut number = 0;
     loop {
@@ -148,9 +149,9 @@ async fn send(
                         ..v1::AppendRequest::default()
                     },
                     Outbound::Batch(outbound) => {
-                        let OutboundBatch { key, terms, encoding, batch, reply } = *outbound;
-                        let (options, terms) = encoding.encode(terms);
-                        waiting.insert(number, reply);
+                        let OutboundBatch { key, options, encoding, batch, reply } = *outbound;
+                        let (options, terms) = encoding.encode(options);
+                        pending.insert(number, reply);
                         v1::AppendRequest {
                             number,
                             topic_id: key.topic.into_bytes().to_vec().into(),
@@ -164,15 +165,15 @@ async fn send(
                 });
             }
             outbound = outbound.recv(), if next.is_none() => match outbound {
-                None => return Status::unavailable("this broker stops"),
+                None => return Status::unavailable("this broker is stopping"),
                 outbound => next = outbound,
             },
             response = responses.message() => match response {
                 Err(error) => return error,
-                Ok(None) => return Status::unavailable("it has ended the stream"),
+                Ok(None) => return Status::unavailable("the leader closed the stream"),
                 Ok(Some(response)) => {
                     for v1::AppendOutcome { number, outcome, result } in response.outcomes {
-                        if let Some(reply) = waiting.remove(&number) {
+                        if let Some(reply) = pending.remove(&number) {
                             reply.send(match wire::decode(result, &outcome) {
                                 Ok((result, _)) => result,
                                 Err(error) => {

@@ -1,4 +1,4 @@
-//! Questions about groups that another broker coordinates.
+//! Forwards group requests to a coordinator on another broker.
 
 use std::time::Duration;
 
@@ -13,24 +13,24 @@ use super::Forwarding;
 use super::wire;
 use crate::runtime::limits::FORWARD_RESPONSE_BYTES_MAX;
 
-/// What can be asked of a coordinator.
+/// A request to a group coordinator.
 #[derive(Clone, Debug)]
 pub enum CoordinatorRequest {
-    /// Something of one group.
+    /// A request for one group.
     Group(GroupKey, Request),
-    /// Groups by key, see [`Input::List`].
+    /// Lists groups in key order, see [`Input::List`].
     List {
-        /// Only groups of this namespace.
+        /// Only groups in this namespace.
         namespace: Option<String>,
-        /// Only groups behind this one.
+        /// Only groups after this key.
         after: Option<GroupKey>,
-        /// At most so many.
+        /// Maximum number of groups.
         max: usize,
     },
 }
 
 impl CoordinatorRequest {
-    /// In the coordinator's terms.
+    /// Converts the request to an input of the coordinator's state machine.
     pub fn input(self, ticket: Ticket) -> Input {
         match self {
             CoordinatorRequest::Group(group, request) => Input::Request {
@@ -53,18 +53,18 @@ impl CoordinatorRequest {
 }
 
 impl Forwarding {
-    /// Asks the coordinator of a partition of the groups topic, which may take as long as a group waits for its members. To
-    /// give up, drop the future.
+    /// Calls the coordinator of a partition of the groups topic. The call can block for a whole
+    /// rebalance; drop the future to cancel it.
     pub async fn call_coordinator(
         &self,
         broker: BrokerId,
         partition: PartitionIdx,
-        query: CoordinatorRequest,
+        request: CoordinatorRequest,
     ) -> Result<Response, Rejection> {
-        let (request, query) = self.encoding().encode(query);
+        let (request, json) = self.encoding().encode(request);
         let message = v1::AskCoordinatorRequest {
             partition: partition.0 as i32,
-            question: query,
+            question: json,
             request,
         };
         let Ok(channel) = self.channel(broker) else {
@@ -102,5 +102,5 @@ fn is_codec_failure(code: Code) -> bool {
     )
 }
 
-/// How often a member whose coordinator is elsewhere looks for a new assignment: nobody lets it know.
+/// Interval at which a member polls a remote coordinator, which does not push new assignments.
 pub const ASSIGNMENT_POLL_INTERVAL: Duration = Duration::from_secs(1);

@@ -1,8 +1,9 @@
-//! What this broker cannot do itself goes to the one that can, so that any broker is the door to the whole cluster.
+//! Forwards requests to the responsible broker, so that any broker is a proxy for the cluster.
 //!
-//! Appends go on one stream for each pair of brokers, which keeps their order (`appends.rs`). Reads and changes of single
-//! partitions are calls of the public services of the other broker's internal listener (`partitions.rs`). Questions about groups
-//! go to their coordinators (`groups.rs`). Nothing is handed on twice: `service.rs` answers a broker or rejects.
+//! Appends use one stream per pair of brokers, which preserves their order (`appends.rs`). Other
+//! partition requests call the public services on the leader's internal listener (`partitions.rs`).
+//! Group requests go to their coordinator (`groups.rs`). No request is forwarded twice:
+//! `service.rs` executes or rejects it.
 
 mod appends;
 mod groups;
@@ -25,16 +26,15 @@ pub(crate) use self::wire::AppendOptions;
 use self::wire::Encoding;
 use crate::peer::{ImageSource, PeerChannel, Peers, Traffic};
 
-/// The way of requests to other brokers.
+/// The client for forwarded requests.
 pub struct Forwarding {
     peers: Arc<Peers>,
     image: ImageSource,
-    /// One for each broker that was ever needed.
+    /// One queue per leader, created on first use and never removed.
     appends: Mutex<HashMap<BrokerId, mpsc::UnboundedSender<Outbound>>>,
 }
 
 impl Forwarding {
-    /// Nothing is on its way yet.
     pub fn new(peers: Arc<Peers>, image: ImageSource) -> Forwarding {
         Forwarding {
             peers,
@@ -54,6 +54,6 @@ impl Forwarding {
     fn channel_for(&self, broker: BrokerId, traffic: Traffic) -> Result<PeerChannel, Status> {
         self.peers
             .for_traffic(&(self.image)(), broker, traffic)
-            .ok_or_else(|| Status::unavailable("the address of the other broker is not known"))
+            .ok_or_else(|| Status::unavailable("the address of the other broker is unknown"))
     }
 }

@@ -26,13 +26,13 @@ impl Forwarding {
         entries: &[&FetchEntry],
         params: &FetchParams,
     ) -> Vec<FetchedPartition> {
-        let wire = |bytes: usize| i32::try_from(bytes).unwrap_or(i32::MAX);
+        let saturate = |value: usize| i32::try_from(value).unwrap_or(i32::MAX);
         let partitions = entries.iter().map(|entry| v1::FetchPartition {
             topic: entry.partition.topic().to_string(),
             topic_id: entry.partition.key().topic.to_string(),
             partition: entry.partition.key().index as i32,
             position: Some(convert::position_to_wire(entry.position)),
-            max_bytes: wire(entry.bytes_max),
+            max_bytes: saturate(entry.bytes_max),
             leader_epoch: entry.leader_epoch.map(|epoch| epoch.0 as i32),
         });
         let encoding = if params.records {
@@ -42,9 +42,9 @@ impl Forwarding {
         };
         let request = v1::FetchRequest {
             partitions: partitions.collect(),
-            max_wait_ms: wire(params.wait.as_millis() as usize),
-            min_bytes: wire(params.bytes_min),
-            max_bytes: wire(params.bytes_max.max(1)),
+            max_wait_ms: saturate(params.wait.as_millis() as usize),
+            min_bytes: saturate(params.bytes_min),
+            max_bytes: saturate(params.bytes_max.max(1)),
             encoding: encoding.into(),
         };
         let fetched = async {
@@ -162,8 +162,8 @@ impl Forwarding {
         leader: BrokerId,
         call: impl FnOnce(TopicServiceClient<crate::peer::PeerChannel>) -> F,
     ) -> Option<T> {
-        let requested = async { call(TopicServiceClient::new(self.channel(leader)?)).await };
-        requested
+        let response = async { call(TopicServiceClient::new(self.channel(leader)?)).await };
+        response
             .await
             .inspect_err(|status| tracing::info!(%leader, %status, "cannot reach a broker"))
             .ok()

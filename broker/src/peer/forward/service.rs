@@ -43,7 +43,7 @@ pub(crate) trait ForwardHandler: Send + Sync {
         &self,
         partition: PartitionRef,
         batch: Batch,
-        params: AppendOptions,
+        options: AppendOptions,
         route: ReplyRoute,
         memory: OwnedSemaphorePermit,
     );
@@ -92,7 +92,7 @@ impl ForwardServer {
         body: Body,
     ) -> impl Stream<Item = Result<v1::AppendResponse, Status>> + Send + Unpin + 'static {
         let (replies, outcomes) = mpsc::unbounded_channel();
-        let reading = tokio::spawn(async move {
+        let reader = tokio::spawn(async move {
             let requests = Receiving::new(body, REQUEST_BYTES_MAX);
             let mut streams = Streams::default();
             if let Err(status) = self.read(requests, &mut streams, replies).await {
@@ -102,8 +102,8 @@ impl ForwardServer {
                 self.broker.close_stream(stream, keys);
             }
         });
-        let outcomes = (outcomes, AbortOnDropHandle::new(reading));
-        Box::pin(streams::unfold(outcomes, |(mut outcomes, reading)| async {
+        let outcomes = (outcomes, AbortOnDropHandle::new(reader));
+        Box::pin(streams::unfold(outcomes, |(mut outcomes, reader)| async {
             let mut replies = Vec::new();
             let count = outcomes.recv_many(&mut replies, STREAM_ACKS_PER_MESSAGE_MAX);
             if count.await == 0 {
@@ -112,7 +112,7 @@ impl ForwardServer {
             let response = v1::AppendResponse {
                 outcomes: replies.into_iter().map(encode_reply).collect(),
             };
-            Some((Ok(response), (outcomes, reading)))
+            Some((Ok(response), (outcomes, reader)))
         }))
     }
 
@@ -137,7 +137,7 @@ impl ForwardServer {
                 }
                 continue;
             }
-            let (key, params, encoding) = decode_options(&request)?;
+            let (key, options, encoding) = decode_options(&request)?;
             let slot = reply_slot(request.number, encoding);
             // Forwarded batches have their own budget, which local clients cannot exhaust, so two
             // brokers never wait for each other.
@@ -149,15 +149,15 @@ impl ForwardServer {
                 drop(replies.send(StreamReply { slot, result }));
                 continue;
             };
-            let params = AppendOptions {
-                order: params.order.map(|order| Order {
+            let options = AppendOptions {
+                order: options.order.map(|order| Order {
                     stream: streams.local_stream(&*self.broker, order.stream, key),
                     ..order
                 }),
-                ..params
+                ..options
             };
             let route = ReplyRoute::Stream(replies.clone(), slot);
-            self.broker.append(partition, batch, params, route, memory);
+            self.broker.append(partition, batch, options, route, memory);
         }
     }
 
@@ -171,9 +171,9 @@ impl ForwardServer {
             wire::decode(message.request, &message.question).map_err(malformed)?;
         let partition = PartitionIdx(message.partition as u32);
         let response = self.broker.call_coordinator(partition, request).await;
-        let (result, response) = encoding.encode(response);
+        let (result, json) = encoding.encode(response);
         Ok(v1::AskCoordinatorResponse {
-            answer: response,
+            answer: json,
             result,
         })
     }
@@ -186,11 +186,12 @@ fn decode_options(
         topic: Uuid::from_slice(&request.topic_id).map_err(malformed)?,
         index: u32::try_from(request.partition).map_err(malformed)?,
     };
-    let (params, encoding) = wire::decode(request.options, &request.terms).map_err(malformed)?;
-    Ok((key, params, encoding))
+    let (options, encoding) = wire::decode(request.options, &request.terms).map_err(malformed)?;
+    Ok((key, options, encoding))
 }
 
-/// The slot's lane carries the request's encoding to its reply. A stream outlives a change of the feature level.
+/// The slot's `queue` field carries the request's encoding to its reply, because a stream can
+/// outlive a change of the feature level.
 fn reply_slot(number: u64, encoding: Encoding) -> StreamSlot {
     StreamSlot {
         queue: encoding as usize,

@@ -10,7 +10,7 @@ use crate::peer::replication::Followers;
 use crate::peer::{Peers, Traffic};
 use crate::runtime::memory::FollowerMemory;
 
-/// Goes on until `stopped`.
+/// Runs until `stopped` completes.
 pub(super) fn run<F: Future<Output = ()>>(
     settings: &Settings,
     data: &OpenData,

@@ -75,7 +75,7 @@ impl Process {
         wait_until_true(&self.stopped_serving)
     }
 
-    /// Spawns a task that is cancelled when the broker is told to stop.
+    /// Spawns a task that is cancelled when the broker begins to stop.
     pub(super) fn spawn_until_stop(&mut self, task: impl Future<Output = ()> + Send + 'static) {
         let stopping = self.stopping();
         self.tasks.push(tokio::spawn(async move {

@@ -1,4 +1,4 @@
-//! The last stage of a start: gives each task and listener its dependencies, and starts it.
+//! The last stage of startup: gives each task and listener its dependencies, and starts it.
 
 use std::sync::Arc;
 
@@ -214,7 +214,7 @@ impl LogsOpen {
         base.process.tasks.push(tokio::spawn(driver.run(stop)));
     }
 
-    /// Accepts clients, starts the periodic upkeep, and reports the broker as ready.
+    /// Accepts clients, starts the periodic maintenance, and reports the broker as ready.
     fn start_listeners(self, broker: Arc<Broker>) -> Running {
         let LogsOpen { base, data, .. } = self;
         let StartupContext {
@@ -223,13 +223,13 @@ impl LogsOpen {
             metrics,
             ..
         } = base;
-        let places = ConnectionLimit::new(
+        let connection_limit = ConnectionLimit::new(
             settings.limits.connections_max,
             metrics.connections.clone(),
             metrics.connections_rejected.clone(),
         );
         if let Some(listener) = base.kafka {
-            let incoming = Incoming::new(listener, places.clone());
+            let incoming = Incoming::new(listener, connection_limit.clone());
             let served = kafka::serve(broker.clone(), settings.clone(), incoming);
             process.servers.push(tokio::spawn(served));
         }
@@ -237,7 +237,7 @@ impl LogsOpen {
             broker.clone(),
             settings.clone(),
             metrics.clone(),
-            Incoming::new(base.listener, places),
+            Incoming::new(base.listener, connection_limit),
             process.stopping(),
         )));
         let identity = Arc::new(Mutex::new(data.identity));

@@ -1,4 +1,4 @@
-//! The API: one file per service, thin; `rpc/status.rs` is the only place that maps errors.
+//! The gRPC API, one file per service. Only `peer/rpc/status.rs` maps errors to status codes.
 
 mod cluster;
 mod consume;

@@ -1,6 +1,6 @@
 //! Memory for the fetch responses that followers receive.
 //!
-//! No other work uses this share, and a shard releases a reservation in its next turn without waiting for any broker. So a
+//! No other work uses this share, and a shard releases a reservation in its next step without waiting for any broker. So a
 //! follower that waits for memory cannot be part of a deadlock.
 
 use tokio::sync::OwnedSemaphorePermit;

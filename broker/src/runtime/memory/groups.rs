@@ -23,7 +23,7 @@ impl GroupMemory {
         self.limit_bytes
     }
 
-    /// The sum over all coordinators, as of their last turns.
+    /// The sum over all coordinators, as of their last steps.
     pub fn used_bytes(&self) -> usize {
         self.used_bytes.load(Ordering::Relaxed)
     }

@@ -35,13 +35,13 @@ const SHARE_PERCENT: u64 = 30;
 /// The minimum for consumer groups, about 1,000 small ones. Part of [`BASELINE_BYTES`].
 const GROUPS_BYTES_MIN: u64 = 4 * MIB;
 
-/// The groups' percentage of the memory above the minima.
+/// The groups' percentage of the memory above the minimums.
 const GROUPS_PERCENT: u64 = 15;
 
 /// The minimum for followers: a window and an ordinary response for each of two leaders. Part of [`BASELINE_BYTES`].
 const FOLLOWERS_BYTES_MIN: u64 = 4 * MIB;
 
-/// The followers' percentage of the memory above the minima.
+/// The followers' percentage of the memory above the minimums.
 const FOLLOWERS_PERCENT: u64 = 5;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -150,12 +150,12 @@ pub struct MemoryLimitTooSmall {
 impl MemorySplit {
     /// Divides a limit.
     ///
-    /// Produce must hold four of the largest batches and fetch two of the largest answers, each at
-    /// least [`IN_FLIGHT_BYTES_MIN`], so that one client cannot take all of it. What is left after
-    /// these minima goes to produce, fetch, followers, groups and the page cache.
+    /// Produce must hold four of the largest batches and fetch two of the largest responses, each
+    /// at least [`IN_FLIGHT_BYTES_MIN`], so that one client cannot take a whole share. The
+    /// remainder goes to produce, fetch, followers, groups and the page cache.
     ///
     /// # Errors
-    /// When the parts do not fit.
+    /// When the minimums exceed the limit.
     pub fn divide(
         limit: &MemoryLimit,
         needs: &MemoryNeeds,

@@ -25,7 +25,6 @@ pub struct FetchParams {
 /// One partition to read.
 #[derive(Clone)]
 pub struct FetchEntry<P = Route> {
-    /// Which.
     pub partition: P,
     pub position: Position,
     /// The leader epoch known to the reader.
@@ -40,7 +39,6 @@ pub struct FetchedPartition {
     pub bounds: Option<Bounds>,
     /// The offset to fetch next.
     pub next_offset: Offset,
-    /// The data.
     pub result: Result<Payload, BrokerError>,
 }
 

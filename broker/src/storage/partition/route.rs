@@ -22,7 +22,6 @@ pub enum Route {
 pub struct RemotePartition {
     /// `namespace/name`.
     pub topic: Arc<str>,
-    /// The partition.
     pub key: PartitionKey,
     pub leader: BrokerId,
 }
@@ -32,15 +31,14 @@ impl Route {
     pub fn topic(&self) -> &Arc<str> {
         match self {
             Route::Local(partition) => &partition.topic,
-            Route::Remote(elsewhere) => &elsewhere.topic,
+            Route::Remote(remote) => &remote.topic,
         }
     }
 
-    /// The partition.
     pub fn key(&self) -> PartitionKey {
         match self {
             Route::Local(partition) => partition.handle.key,
-            Route::Remote(elsewhere) => elsewhere.key,
+            Route::Remote(remote) => remote.key,
         }
     }
 

@@ -81,11 +81,11 @@ fn help_texts_match_the_golden_files() {
 fn errors_match_the_golden_files() {
     let cases: [(&str, &[&str], i32); 11] = [
         (
-            "nobody-there",
+            "unreachable",
             &["topic", "list", "--endpoint", UNREACHABLE],
             1,
         ),
-        ("bad-place", &["consume", "t", "--from", "middle"], 2),
+        ("bad-position", &["consume", "t", "--from", "middle"], 2),
         ("bad-time", &["consume", "t", "--from", "@noon"], 2),
         ("bad-template", &["consume", "t", "-o", "template={kye}"], 2),
         (

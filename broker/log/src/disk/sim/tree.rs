@@ -19,7 +19,7 @@ enum Node {
         live: BTreeMap<String, NodeId>,
         durable: BTreeMap<String, NodeId>,
     },
-    /// `link_count` is the link count: the number of live directory entries for this file.
+    /// `link_count` is the number of live directory entries for this file.
     File {
         content: Content,
         handles: u32,

@@ -18,7 +18,7 @@ use self::proto::Proto;
 
 pub(crate) const APPEND: &str = "/headwater.internal.v1.ForwardService/Append";
 
-/// How a batch is to be appended.
+/// The parameters of a forwarded append.
 #[derive(Debug)]
 pub(crate) struct AppendOptions {
     pub(crate) acks: Acks,
