@@ -1,8 +1,9 @@
 //! The broker's protocol-independent operations, called by all listeners.
 //!
-//! A call either passes its principal to the authoriser, or takes a [`Route`] returned by a call
-//! that did. It reserves memory before it holds any bytes. Offsets, ordering and durability are
-//! decided one layer below, in `headwater-core`.
+//! Every operation is authorised: it either checks its principal with the authoriser, or takes a
+//! [`Route`], which only an authorised call returns. An operation reserves memory from the broker's
+//! budget before it buffers any data. Offsets, ordering and durability are decided one layer below,
+//! in `headwater-core`.
 
 mod admin;
 mod cluster;
@@ -73,22 +74,20 @@ pub(crate) struct BrokerParts {
     pub(crate) identity: BrokerIdentity,
     /// The address advertised to clients, `host:port`.
     pub(crate) advertised: String,
-    /// The cluster's metadata.
     pub(crate) metadata: MetadataHandle,
     /// The broker's session with the metadata quorum.
     pub(crate) session: Session,
     /// Health of the data directory.
     pub(crate) storage: Arc<Storage>,
     pub(crate) metrics: Metrics,
-    /// Findings from startup that still apply.
+    /// Health findings that were raised during startup and still apply.
     pub(crate) findings: Findings,
     /// Object storage for sealed segments.
     pub(crate) tier: Option<Arc<BrokerTier>>,
     /// This broker's partitions.
     pub(crate) registry: Arc<Registry>,
-    /// Group coordinators.
     pub(crate) groups: Arc<Groups>,
-    /// Forwards requests to other brokers; `None` if there is no route to any.
+    /// Forwards requests to other brokers. `None` if this broker has no internal listener.
     pub(crate) forwarding: Option<Arc<Forwarding>>,
     pub(crate) clock: Clock,
     pub(crate) authorizer: Box<dyn Authorizer>,
@@ -96,7 +95,8 @@ pub(crate) struct BrokerParts {
     pub(crate) memory: Memory,
     /// Becomes `true` when the broker starts shutting down.
     pub(crate) draining: watch::Receiver<bool>,
-    /// Written by the contact monitor.
+    /// Whether this broker can reach the metadata quorum. Updated by the task that monitors the
+    /// connection.
     pub(crate) contact: watch::Sender<Contact>,
 }
 
@@ -130,7 +130,7 @@ struct Shared {
     timestamp_lookup_lock: Arc<Mutex<()>>,
     decode_permits: fetch::DecodePermits,
     validations: validate::ValidationPermits,
-    /// Held while the feature level is raised to allow more producers.
+    /// Held while this broker raises the cluster's feature level to one that allows more producers.
     feature_level_lock: Arc<Mutex<()>>,
     tails: TailCache,
     missing_topics: MissingTopics,

@@ -57,7 +57,8 @@ fn serve(settings: Settings) -> anyhow::Result<()> {
         let stop = stop_signal()?;
         crate::run(settings, stop).await
     });
-    // After an interrupted start, threads may still wait for the quorum on the runtime's timers.
+    // Leak the runtime instead of shutting it down. After an interrupted startup, threads that wait
+    // for the quorum may still be using its timers.
     std::mem::forget(runtime);
     served
 }

@@ -13,8 +13,8 @@ static MEMORY: PeakAlloc = PeakAlloc;
 
 const PARTITIONS: i32 = 48;
 const MIB: usize = 1 << 20;
-/// Decompressed size of each batch. The buffer grows by doubling, so it can take up to twice as
-/// much in total.
+/// Decompressed size of each batch. The decompression buffer grows by doubling, so peak memory can
+/// be up to twice this size.
 const DECOMPRESSED_BYTES: usize = 12 * MIB;
 
 fn zeros() -> bytes::Bytes {

@@ -227,7 +227,9 @@ impl Admin {
         Ok(metadata)
     }
 
-    /// Queries the bootstrap connection, and hedges with other brokers if it is slow or broken.
+    /// Requests the metadata over the bootstrap connection. If that connection is slow or broken,
+    /// also sends hedged requests to other brokers. The returned flag is true if the responding
+    /// broker has lost the quorum.
     async fn hedged_metadata(&self, topics: &[&str]) -> Result<(Metadata, bool), Error> {
         let others = self.brokers.others();
         let fallback = async {
@@ -252,7 +254,8 @@ impl Admin {
     }
 
     /// Queries these brokers with staggered starts until one responds. Responses from another
-    /// cluster are ignored: behind a forwarded port, an advertised address may lead to one.
+    /// cluster are ignored: if the client connects through a forwarded port, a broker's advertised
+    /// address may reach a different cluster.
     async fn metadata_from_others(
         &self,
         others: &[Transport],
@@ -267,7 +270,8 @@ impl Admin {
                         Ok((metadata, quorum_lost))
                             if self.brokers.has_id(&metadata.cluster_id) =>
                         {
-                            // Give a broker that is in the quorum time to respond first.
+                            // This broker has lost the quorum, so its metadata may be stale. Give a
+                            // broker that still reaches the quorum time to respond first.
                             if quorum_lost {
                                 sleep(limits::METADATA_HEDGE_DELAY).await;
                             }
@@ -362,7 +366,7 @@ impl Admin {
     }
 }
 
-/// Fetches the metadata. The flag tells whether the responding broker has lost the quorum.
+/// Fetches the metadata. The returned flag is true if the responding broker has lost the quorum.
 async fn fetch_metadata(transport: &Transport, topics: &[&str]) -> Result<(Metadata, bool), Error> {
     let topics = topics.iter().map(|topic| (*topic).to_owned()).collect();
     let request = transport.unary(v1::GetMetadataRequest { topics });

@@ -26,10 +26,11 @@ impl Backoff {
         self.failures = 0;
     }
 
-    /// Records a failure and returns the delay before the next attempt. It is jittered between 50%
-    /// and 100%, so that clients do not all retry at once.
+    /// Records a failure and returns the delay before the next attempt. The delay is jittered to
+    /// between 50% and 100% of its nominal value, so that clients do not all retry at once.
     pub(crate) fn next_delay(&mut self) -> Duration {
-        // Any delay above a microsecond, multiplied by 2^20, exceeds every realistic maximum.
+        // Cap the exponent at 20 so that the shift cannot overflow. By then, any realistic initial
+        // delay has grown past the maximum.
         let delay = self
             .initial
             .saturating_mul(1 << self.failures.min(20))

@@ -15,8 +15,8 @@ use crate::limits;
 use crate::task::Task;
 use crate::transport::Transport;
 
-/// The address of a partition's leader. `None` means the bootstrap connection, because there is
-/// only one broker or no known leader.
+/// The address of a partition's leader. `None` means that requests go over the bootstrap
+/// connection, because the cluster has only one broker or the leader is not known.
 pub(crate) type Leader = Option<Arc<str>>;
 
 /// A direct connection to a leader.
@@ -128,9 +128,12 @@ impl Brokers {
         &self.inner.bootstrap
     }
 
-    /// Returns a transport to a leader, reusing the bootstrap connection if it leads there. If the
-    /// leader is unreachable at its advertised address, as behind a single forwarded port, the
-    /// bootstrap broker forwards the requests.
+    /// Returns a transport to a leader, reusing the bootstrap connection if it is connected to that
+    /// leader.
+    ///
+    /// If the leader is unreachable at its advertised address, for example because the client
+    /// reaches the cluster through a single forwarded port, the returned transport asks the
+    /// bootstrap broker to forward the requests.
     pub(crate) async fn leader_transport(&self, leader: Option<&str>) -> Transport {
         let bootstrap = &self.inner.bootstrap;
         let Some(address) = leader else {
@@ -149,8 +152,9 @@ impl Brokers {
         }
     }
 
-    /// Resolves once a leader that `transport` reaches by forwarding responds at its own address.
-    /// Never resolves for a direct connection.
+    /// If `transport` reaches `leader` through forwarding, resolves once the leader responds at its
+    /// advertised address, so that the caller can switch to a direct connection. Never resolves if
+    /// `transport` is already direct.
     pub(crate) fn direct_route_ready(
         &self,
         transport: &Transport,
@@ -173,7 +177,8 @@ impl Brokers {
         self.inner.known.borrow().brokers.len() > 1
     }
 
-    /// Returns the direct connection to `address`, which keeps dialing in the background. Returns
+    /// Returns the direct connection to `address`, and a receiver that becomes true once the
+    /// expected broker has responded on it. A new connection is dialed in the background. Returns
     /// `None` if the address is invalid.
     fn dial(&self, address: &str) -> Option<(Transport, watch::Receiver<bool>)> {
         let mut dialed = self.inner.dialed.lock();
@@ -221,7 +226,7 @@ impl Brokers {
         leader.is_none_or(|address| !is_bootstrap || transport.leads_to(address))
     }
 
-    /// Whether this is the cluster's id.
+    /// Whether `id` is the id of the cluster that this client is connected to.
     pub(crate) fn has_id(&self, id: &str) -> bool {
         self.inner.known.borrow().id == id
     }
@@ -233,7 +238,7 @@ impl Brokers {
             .send_modify(|cluster| id.clone_into(&mut cluster.id));
     }
 
-    /// Updates the known brokers and drops connections to those that are gone.
+    /// Updates the known brokers, and drops the connections to addresses that are no longer listed.
     pub(crate) fn update(&self, brokers: &[v1::Broker]) {
         let addresses = brokers.iter().map(|broker| broker.address.clone());
         self.inner.bootstrap.learn(addresses);
@@ -247,8 +252,9 @@ impl Brokers {
     }
 }
 
-/// Retries until the expected broker responds. Behind a forwarded port, the address may lead to
-/// another broker or cluster.
+/// Polls `address` until the expected broker responds. The broker's identity is checked because,
+/// when the client connects through a forwarded port, the address may lead to another broker or
+/// cluster.
 async fn dial(
     transport: Transport,
     address: String,

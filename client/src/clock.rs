@@ -10,8 +10,9 @@ const CLOCK: ClockId = ClockId::Boottime;
 #[cfg(not(target_os = "linux"))]
 const CLOCK: ClockId = ClockId::Monotonic;
 
-/// Time since an arbitrary point before this process started. It measures the delivery timeout, so
-/// that a laptop does not resend batches after sleeping for an hour.
+/// Time since an arbitrary point before this process started, including time spent in suspend. The
+/// delivery timeout is measured with this clock, so that a laptop that wakes up after an hour does
+/// not resend expired batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct BootTime(pub(crate) Duration);
 

@@ -10,8 +10,9 @@ use parking_lot::Mutex;
 use tokio::net::TcpStream;
 use tower::{BoxError, Service as _};
 
-/// Time allowed for the server's first bytes when there are several addresses. A frozen or starting
-/// broker also accepts TCP connections.
+/// Time to wait for the server's HTTP/2 preface when there are several addresses to choose from. A
+/// successful TCP connect is not enough, because a frozen or starting broker also accepts
+/// connections.
 const PREFACE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The candidate addresses of a connection, and the one in use.
@@ -24,14 +25,14 @@ pub(crate) struct AddressList {
 
 #[derive(Debug, Default)]
 struct State {
-    /// Index of the configured address to try first: the one after the last used, which may be
-    /// down.
+    /// Index of the configured address to try first on the next connect. It is the one after the
+    /// address last used, because a reconnect suggests that the last one is down.
     next: usize,
     /// Other brokers of the cluster, tried if no configured address responds.
     learned: Vec<String>,
     /// The address in use, or the last one if the connection broke.
     current: Option<String>,
-    /// Tried first by the next connection.
+    /// An address to try before all others on the next connect.
     preferred: Option<String>,
 }
 
@@ -52,7 +53,7 @@ impl AddressList {
         &self.configured[0]
     }
 
-    /// Whether the connection leads to this address.
+    /// Whether the connection currently uses this address.
     pub(crate) fn leads_to(&self, address: &str) -> bool {
         self.state.lock().current.as_deref() == Some(address)
     }
@@ -92,8 +93,9 @@ impl AddressList {
         state.current = Some(address);
     }
 
-    /// Connects to the first address that responds, or else to one that at least accepts the
-    /// connection. `timeout` covers all attempts together.
+    /// Connects to the first address whose server sends its HTTP/2 preface. If none does, falls
+    /// back to the first address that accepted the TCP connection. `timeout` covers all attempts
+    /// together.
     pub(crate) async fn dial(
         self: Arc<AddressList>,
         timeout: Duration,
@@ -130,7 +132,8 @@ impl AddressList {
     }
 }
 
-/// Whether the server is responsive. HTTP/2 requires it to send its settings first.
+/// Whether the server sends any data within `timeout`. HTTP/2 requires a server to send a SETTINGS
+/// frame first, so a responsive one always does.
 async fn sends_preface(connected: &TokioIo<TcpStream>, timeout: Duration) -> bool {
     let mut byte = [0];
     let peek = connected.inner().peek(&mut byte);

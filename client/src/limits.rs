@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-/// HTTP/2 window of one stream. It exceeds one batch and the bandwidth-delay product of a fast
-/// network, and bounds what is buffered for a slow consumer.
+/// HTTP/2 flow-control window of one stream. It is larger than a batch and than the bandwidth-delay
+/// product of a fast network, and it bounds the data buffered for a slow consumer.
 pub(crate) const STREAM_WINDOW_BYTES: u32 = 8 << 20;
 
-/// HTTP/2 window of a connection, enough for several streams at full speed. Half of it is also h2's
-/// budget for small unread frames.
+/// HTTP/2 flow-control window of a connection, enough for several streams at full speed. The `h2`
+/// crate also uses half of this value as its memory budget for small unread frames.
 pub(crate) const CONNECTION_WINDOW_BYTES: u32 = 64 << 20;
 
 /// Maximum HTTP/2 frame size accepted. At the default of 16 KiB, a 1 MiB batch would take 64
@@ -35,33 +35,35 @@ pub(crate) const BUFFER_BYTES_DEFAULT: usize = 32 << 20;
 /// Maximum size of a producer's buffer.
 pub(crate) const BUFFER_BYTES_MAX: usize = 2 << 30;
 
-/// The leader remembers this many batches per producer, which lets it distinguish a retry from a
-/// gap.
+/// Maximum unacknowledged batches per partition. A leader remembers this many batches per producer,
+/// which lets it distinguish a retried batch from a gap in the sequence.
 pub(crate) const BATCHES_IN_FLIGHT_MAX: usize = 16;
 
-/// Older batches are never resent. Leaders forget idle producers after 15 minutes, and this stays
-/// far below that.
+/// Maximum delivery timeout. Batches older than this are never resent. Leaders forget idle
+/// producers after 15 minutes and can then no longer detect duplicates, so this stays far below
+/// that.
 pub(crate) const DELIVERY_TIMEOUT_MAX: Duration = Duration::from_secs(120);
 
-/// Time for which an unreadable partition is excluded while there are others, because each attempt
-/// may block them for a full read timeout.
+/// Time for which a consumer excludes an unreadable partition while it has other partitions to
+/// read. Each attempt to read the failed partition may block the others for a full read timeout.
 pub(crate) const PARTITION_RETRY_DELAY: Duration = Duration::from_secs(5);
 
 /// The connection is closed if a keepalive ping is not acknowledged within this time.
 pub(crate) const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Interval between leader lookups while a leader is unreachable. Failover takes seconds.
+/// Interval between leader lookups while a leader is unreachable. It is short compared with a
+/// failover, which takes seconds.
 pub(crate) const LEADER_LOOKUP_INTERVAL: Duration = Duration::from_millis(100);
 
 /// If a leader leaves requests unanswered for this long, the client checks with other brokers
 /// whether it still leads.
 pub(crate) const LEADER_SUSPECT_AFTER: Duration = Duration::from_secs(2);
 
-/// If a leader does not respond at its own address within this time, requests are forwarded through
-/// another broker.
+/// If a leader does not respond at its advertised address within this time, requests are forwarded
+/// through another broker.
 pub(crate) const LEADER_DIAL_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// Interval between attempts to reach a leader at its own address.
+/// Interval between attempts to reach a leader at its advertised address.
 pub(crate) const LEADER_DIAL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// If a broker does not return metadata within this time, another one is queried too.

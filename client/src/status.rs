@@ -12,8 +12,9 @@ use crate::error::{BrokerError, Error};
 /// The `ErrorInfo.domain` of Headwater's errors.
 const DOMAIN: &str = "headwater.dev";
 
-/// Converts the status of a failed call. It becomes `Error::Broker` only if it carries Headwater's
-/// details or did not originate in our own transport.
+/// Converts the status of a failed call to an [`Error`]. A status with Headwater's error details
+/// becomes `Error::Broker`. Otherwise, connection failures and timeouts become their own variants,
+/// and any other status becomes an `Error::Broker` without a reason.
 pub(crate) fn error(endpoint: &str, request_timeout: Duration, status: &Status) -> Error {
     let details = status.get_error_details();
     if let Some(info) = details.error_info().filter(|info| info.domain == DOMAIN) {

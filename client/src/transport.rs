@@ -33,7 +33,7 @@ pub(crate) type ClientChannel = InterceptedService<Channel, ClientMetadata>;
 /// One connection. It is established on first use and again after a failure.
 #[derive(Clone, Debug)]
 pub(crate) struct Transport {
-    /// Shared by clones, so that a redirect moves them all.
+    /// Shared by all clones, so that `redirect` switches every clone to the new connection.
     channel: Arc<Mutex<Channel>>,
     endpoint: Arc<Endpoint>,
     metadata: ClientMetadata,
@@ -87,15 +87,15 @@ impl Transport {
         })
     }
 
-    /// The same connection with forwarding enabled: the broker forwards requests for partitions
-    /// that it does not lead.
+    /// Returns a handle to the same connection whose requests allow forwarding: the broker forwards
+    /// requests for partitions that it does not lead.
     pub(crate) fn with_forwarding(&self) -> Transport {
         let mut transport = self.clone();
         transport.metadata.is_direct = false;
         transport
     }
 
-    /// The same connection with forwarding disabled.
+    /// Returns a handle to the same connection whose requests do not allow forwarding.
     pub(crate) fn direct(&self) -> Transport {
         let mut transport = self.clone();
         transport.metadata.is_direct = true;
@@ -118,12 +118,12 @@ impl Transport {
         *self.channel.lock() = self.endpoint.connect_with_connector_lazy(connector);
     }
 
-    /// Whether it is connected to the broker at this address.
+    /// Returns whether this transport is connected to the broker at `address`.
     pub(crate) fn leads_to(&self, address: &str) -> bool {
         self.addresses.leads_to(address)
     }
 
-    /// Whether both are the same connection.
+    /// Returns whether `self` and `other` are handles to the same connection.
     pub(crate) fn is(&self, other: &Transport) -> bool {
         Arc::ptr_eq(&self.addresses, &other.addresses)
     }
@@ -133,7 +133,7 @@ impl Transport {
         self.addresses.learn(brokers);
     }
 
-    /// A unary request with its deadline.
+    /// Wraps `message` in a unary request whose deadline is the request timeout.
     pub(crate) fn unary<T>(&self, message: T) -> Request<T> {
         let mut request = Request::new(message);
         request.set_timeout(self.request_timeout);
@@ -247,7 +247,8 @@ fn connector(
 #[derive(Clone, Debug)]
 pub(crate) struct ClientMetadata {
     client_id: MetadataValue<Ascii>,
-    /// Makes brokers name the leader instead of forwarding the request.
+    /// If true, a broker that does not lead the partition rejects the request with an error that
+    /// names the leader, instead of forwarding it.
     is_direct: bool,
 }
 

@@ -1,6 +1,7 @@
 //! Conversions to the protocol's signed integers.
 
-/// Converts a partition number or count. It saturates at a value that every broker rejects.
+/// Converts a partition number or count. It saturates at `i32::MAX`, which every broker rejects as
+/// out of range.
 pub(crate) fn partition_number(partition: u32) -> i32 {
     i32::try_from(partition).unwrap_or(i32::MAX)
 }

@@ -367,19 +367,21 @@ pub struct ClusterStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["pod"]))]
     pub brokers: Vec<BrokerStatus>,
-    /// Digest of the brokers and racks across which partitions were last balanced. The operator
-    /// rebalances once each time they change.
+    /// Hash of the set of brokers and racks at the time of the last partition rebalance. The
+    /// operator starts one rebalance each time that set changes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub balanced_over: Option<String>,
     /// The last valid spec, as JSON. It remains in effect while a newer spec is rejected.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_valid_spec: Option<String>,
-    /// The generation whose configuration a broker rejected. It is recorded so that the
-    /// configuration is not applied later, when no broker is running to validate it.
+    /// The generation whose configuration a broker rejected. Only a running broker can validate a
+    /// configuration, so the operator records the rejection to avoid applying that configuration
+    /// later while all brokers are down.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rejected_generation: Option<i64>,
-    /// Up to 16 health findings from the brokers, most severe first, with their text as first
-    /// reported. The operator adds one more if a majority of the brokers share a node or a zone.
+    /// Up to 16 health findings from the brokers, most severe first. Each keeps the text with which
+    /// it was first reported. The operator adds one more finding if a majority of the brokers share
+    /// a node or a zone.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(extend("x-kubernetes-list-type" = "atomic"))]
     pub findings: Vec<Finding>,
@@ -407,8 +409,8 @@ impl Finding {
     /// Reason of the operator's finding that a majority of the brokers share one of several zones.
     pub const MAJORITY_IN_ONE_ZONE: &str = "MAJORITY_IN_ONE_ZONE";
 
-    /// Returns whether this is a placement finding. The operator raises these, because brokers do
-    /// not know their nodes.
+    /// Returns whether this finding is about pod placement. The operator raises such findings,
+    /// because brokers do not know which Kubernetes nodes they run on.
     pub fn is_placement_finding(&self) -> bool {
         [Finding::MAJORITY_ON_ONE_NODE, Finding::MAJORITY_IN_ONE_ZONE].contains(&&*self.reason)
     }
@@ -446,8 +448,8 @@ pub struct BrokerStatus {
     /// Capacity of the volume.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub capacity: Option<String>,
-    /// Whether the broker on this claim has been observed as a cluster member. Only then is the
-    /// claim deleted after its broker has left the cluster.
+    /// Whether the broker that uses this volume claim has been observed as a cluster member. When a
+    /// broker leaves the cluster, the operator deletes its claim only if this is true.
     #[serde(default)]
     pub joined: bool,
     /// Name of the node on which the pod last ran.

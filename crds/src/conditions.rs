@@ -149,8 +149,9 @@ impl Readiness {
     }
 }
 
-/// Sets the three conditions. A condition whose status is unchanged keeps its transition time, so
-/// an unchanged resource status equals the old one and need not be written.
+/// Sets the `Ready`, `Reconciling` and `Stalled` conditions. A condition whose status is unchanged
+/// keeps its transition time. If nothing has changed, the new resource status therefore equals the
+/// old one, and the operator can skip the write.
 pub fn set_conditions(
     conditions: &mut Vec<Condition>,
     readiness: &Readiness,

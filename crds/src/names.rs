@@ -15,7 +15,8 @@ pub const TOPIC_FINALIZER: &str = "headwater.dev/topic";
 pub const LEASE_SELECTOR: &str = "app.kubernetes.io/managed-by=headwater-operator";
 
 /// Returns the name of a cluster's Secret, which has the keys `secret`, `clusterId` and `formed`.
-/// The Secret has no owner, so a recreated Cluster reopens its previous data.
+/// The Secret has no owner reference, so it outlives the Cluster, and a recreated Cluster can
+/// reopen its previous data.
 pub fn internal_secret_name(cluster: &str) -> String {
     format!("{cluster}-internal")
 }

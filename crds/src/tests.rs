@@ -140,7 +140,7 @@ fn an_unchanged_status_equals_the_old_one() {
         ),
         ("True", "Refused")
     );
-    // The status is still false, so the transition time is unchanged.
+    // `Reconciling` was false before and is still false, so its transition time is unchanged.
     assert_eq!(condition_of(RECONCILING).last_transition_time, time(1));
     assert_eq!(second.len(), 3);
 }

@@ -128,8 +128,9 @@ impl TierSpec {
         url
     }
 
-    /// Returns whether this tier refers to `bucket`, given in the format of [`bucket_of`]. A
-    /// `bucket` without an account uses the one in the Secret.
+    /// Returns whether this tier refers to `bucket`, given in the format of [`bucket_of`]. If
+    /// `bucket` names no Azure storage account, because the account came from the credentials
+    /// Secret, the account is not compared.
     pub fn refers_to(&self, bucket: &str) -> bool {
         let configured = bucket_of(&self.url());
         let without_account = configured.split('?').next();

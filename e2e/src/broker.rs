@@ -40,7 +40,8 @@ pub struct Broker {
     http_port: u16,
     options: BrokerOptions,
     data_dir: PathBuf,
-    /// Holds the log of all runs, and the data unless `data_dir` is set.
+    /// Temporary directory that holds the broker's log output across restarts. It also holds the
+    /// data directory unless `BrokerOptions::data_dir` is set.
     scratch: tempfile::TempDir,
     /// Time from process start to readiness.
     started_in: Duration,
@@ -117,7 +118,7 @@ impl Broker {
         Client::connect(config).await.expect("the broker is ready")
     }
 
-    /// Sends SIGKILL and returns the exit status, which is that signal unless the process had
+    /// Sends SIGKILL and returns the exit status. The status reports SIGKILL unless the process had
     /// already exited.
     pub fn kill(&mut self) -> ExitStatus {
         self.process.kill()
@@ -146,14 +147,14 @@ impl Broker {
     pub fn stop(&mut self) -> ExitStatus {
         self.process
             .stop(TIMEOUT)
-            .unwrap_or_else(|| panic!("the broker does not stop:\n{}", self.log()))
+            .unwrap_or_else(|| panic!("the broker did not stop in time:\n{}", self.log()))
     }
 
     /// Waits until the process exits by itself.
     pub fn wait_for_exit(&mut self) -> ExitStatus {
         self.process
             .wait(TIMEOUT)
-            .unwrap_or_else(|| panic!("the broker keeps running:\n{}", self.log()))
+            .unwrap_or_else(|| panic!("the broker did not exit in time:\n{}", self.log()))
     }
 
     /// Resident memory, in bytes.

@@ -1,4 +1,4 @@
-//! A history of acknowledged writes, and a check of the records read against it.
+//! A history of acknowledged writes, and a checker that compares the consumed records with it.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -10,8 +10,8 @@ use headwater_client::{Client, ConsumerRecord, Position};
 pub struct History {
     /// Acknowledged values by partition and offset.
     acked: BTreeMap<(u32, u64), Bytes>,
-    /// Offsets that were acknowledged for two values. Each is a violation regardless of what is
-    /// read.
+    /// One description for each offset that was acknowledged for two different writes. Each is a
+    /// violation, whatever the consumer later reads.
     collisions: Vec<String>,
     /// Number of records sent with an unknown outcome.
     unknown: u64,

@@ -21,7 +21,7 @@ pub struct Load {
 }
 
 impl Load {
-    /// Starts `senders` idempotent producers, each sending round-robin to all partitions.
+    /// Starts `producer_count` idempotent producers, each sending round-robin to all partitions.
     pub fn start(client: &Client, topic: &str, partitions: u32, senders: usize) -> Load {
         Load::start_throttled(client, topic, partitions, senders, Duration::ZERO)
     }

@@ -5,13 +5,14 @@ use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, TcpStream};
 use std::sync::Mutex;
 
-/// Returns a port that has no listener and that this process has not allocated before, since an
-/// earlier owner may not be listening yet or may be restarting. The port is outside the ephemeral
-/// range, so a client that reconnects during a restart cannot take it.
+/// Returns a port that has no listener and that this process has not allocated before. A port is
+/// never reused, because the server it was given to may not be listening yet or may be restarting.
+/// The port is outside the ephemeral range, so a client that reconnects during a restart cannot
+/// take it.
 ///
-/// The port is probed by connecting, not by binding. A process that another thread spawns at that
-/// moment would inherit the socket for a few milliseconds, during which the port would appear to be
-/// served.
+/// The port is probed by connecting, not by binding. If it were bound, a child process spawned by
+/// another thread at that moment would inherit the socket for a few milliseconds, and the port
+/// would appear to have a listener.
 pub fn free_port() -> u16 {
     static ALLOCATED: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
     loop {

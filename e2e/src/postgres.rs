@@ -100,7 +100,7 @@ impl Postgres {
 }
 
 impl Drop for Postgres {
-    /// `SIGKILL` would leave its shared memory behind.
+    /// Stops the server with `SIGINT`, because `SIGKILL` would leak its shared memory.
     fn drop(&mut self) {
         self.process.interrupt(TIMEOUT);
     }
@@ -124,7 +124,7 @@ fn id(flag: &str) -> u32 {
 
 fn run_as(user: Option<(u32, u32)>, program: &Path) -> Command {
     let mut command = Command::new(program);
-    // That user may have no access to the test's working directory.
+    // The `postgres` user may have no access to the test's working directory.
     command.current_dir("/");
     if let Some((user, group)) = user {
         command.uid(user).gid(group);

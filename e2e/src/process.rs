@@ -59,7 +59,7 @@ impl Process {
         })
     }
 
-    /// Sends SIGKILL and returns the exit status, which is that signal unless the process had
+    /// Sends SIGKILL and returns the exit status. The status reports SIGKILL unless the process had
     /// already exited.
     pub fn kill(&mut self) -> ExitStatus {
         self.0.kill().expect("the process can be killed");

@@ -1,4 +1,5 @@
-//! The programs under test, built once with the same cargo options as other builds.
+//! The programs under test. They are built once per test process, with the same cargo options as
+//! other builds so that cached artifacts are reused.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -46,9 +47,10 @@ fn target_of(profile: &Path) -> PathBuf {
     }
 }
 
-/// The directory of the programs: `HEADWATER_PROGRAMS` if they are prebuilt, otherwise this test's
-/// profile directory after a build. The build is quick if nothing changed, and ensures that no
-/// stale program is tested.
+/// The directory that holds the programs under test. It is `HEADWATER_PROGRAMS` if that is set, for
+/// prebuilt programs. Otherwise the programs are built into the cargo profile directory of this
+/// test, such as `target/debug`. The build is quick if nothing changed, and ensures that no stale
+/// program is tested.
 static PROGRAMS_DIR: LazyLock<PathBuf> = LazyLock::new(|| {
     if let Some(directory) = std::env::var_os("HEADWATER_PROGRAMS") {
         return directory.into();

@@ -79,7 +79,8 @@ pub fn require_root() {
     );
 }
 
-/// The path in an environment variable. Panics unless it exists; `content` completes "set it to …".
+/// Returns the path in the environment variable `variable`. Panics unless the path exists. The
+/// panic message uses `content` to describe what the path should point to.
 #[track_caller]
 pub fn required_path(variable: &str, content: &str) -> PathBuf {
     let Some(path) = std::env::var_os(variable).map(PathBuf::from) else {
@@ -92,7 +93,8 @@ pub fn required_path(variable: &str, content: &str) -> PathBuf {
     path
 }
 
-/// The directory that `clients/kafka/install` fills. Panics unless it exists.
+/// Returns the directory into which `clients/kafka/install` installs the Kafka clients. Panics
+/// unless it exists.
 #[track_caller]
 pub fn kafka_clients() -> PathBuf {
     let variable = |name| std::env::var_os(name).map(PathBuf::from);

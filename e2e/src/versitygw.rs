@@ -20,9 +20,7 @@ const REGION: &str = "us-east-1";
 /// S3 credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Account {
-    /// Access key ID.
     pub access: String,
-    /// Secret access key.
     pub secret: String,
 }
 
@@ -116,7 +114,7 @@ impl Versitygw {
         self.directory.path().join("data").join(BUCKET)
     }
 
-    /// The operation of each request so far, such as `s3_PutObject`.
+    /// Returns the S3 operation name of each request served so far, such as `s3_PutObject`.
     pub fn requests(&self) -> Vec<String> {
         let log = std::fs::read_to_string(self.directory.path().join(ACCESS_LOG))
             .expect("the server writes it");

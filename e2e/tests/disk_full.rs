@@ -52,8 +52,8 @@ async fn a_full_disk_rejects_loses_nothing_and_recovers() {
         })
         .await;
 
-    // A full broker restarts after a kill. It is still full, except for the space of its journals,
-    // which were flushed to the segments.
+    // The broker can restart on a full disk after a kill. The disk is still full afterwards, except
+    // for the space freed by replaying the journals into the segments.
     broker.kill();
     broker.restart();
     assert_eq!(
@@ -73,7 +73,7 @@ async fn a_full_disk_rejects_loses_nothing_and_recovers() {
         .unwrap();
     wait_until_writable(&client, "kept").await;
 
-    // So does retention.
+    // Retention frees space too.
     fill(&client, 2_000).await;
     let mut filler = admin.get_topic("filler").await.unwrap();
     filler.config = Some(TopicConfig {
@@ -86,7 +86,7 @@ async fn a_full_disk_rejects_loses_nothing_and_recovers() {
         .unwrap();
     wait_until_writable(&client, "kept").await;
 
-    // So does deleting a topic.
+    // Deleting a topic frees space too.
     let mut filler = admin.get_topic("filler").await.unwrap();
     filler.config = Some(TopicConfig::default());
     admin
@@ -117,7 +117,8 @@ async fn groups_commit_on_a_full_disk_until_their_share_of_the_reserve_is_used()
     });
     let client = broker.client().await;
     let admin = client.admin();
-    // Enough partitions that a few dozen commits of all of them use up that share.
+    // Use enough partitions that a few dozen commits, each covering all partitions, use up the
+    // groups' share of the reserve.
     for (topic, partitions) in [("read", 100), ("filler", 1)] {
         let config = TopicConfig::default();
         admin

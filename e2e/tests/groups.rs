@@ -53,7 +53,7 @@ fn read(directory: &Path) -> BTreeMap<u32, BTreeSet<u64>> {
 }
 
 async fn committed(admin: &Admin) -> BTreeMap<i32, i64> {
-    // Retry, because the connection to a killed broker fails first.
+    // Retry, because the first request after a broker restart fails on the old connection.
     let offsets = loop {
         match admin.group_offsets(GROUP).await {
             Ok(offsets) => break offsets,
@@ -134,8 +134,9 @@ async fn kill_consumers_and_broker(consumers: usize, kills: usize) {
     }
     stop.send_replace(true);
     sending.await.unwrap();
-    // A killed consumer may have read a partition to its end without committing. Only a surviving
-    // consumer can read these records, so reading them proves that every partition has an owner.
+    // A killed consumer may have read a partition to its end without committing. Produce one more
+    // record to each partition: only a surviving consumer can read it, which proves that every
+    // partition has an owner.
     let producer = client.producer(ProducerConfig::new()).unwrap();
     for partition in 0..PARTITIONS {
         let record = ProducerRecord::new(TOPIC, "last").partition(partition);

@@ -60,7 +60,8 @@ async fn the_quickstart_grows_to_three_replicas_and_its_records_outlive_its_brok
     .await;
     assert!(single.stop().success());
 
-    // A single restart gives it the secret and a tier that all brokers can reach.
+    // One restart configures the broker with the cluster secret and with a tier that all brokers
+    // can reach.
     std::fs::rename(data.join("tier"), &tier).unwrap();
     std::fs::write(&secret, "5e".repeat(32)).unwrap();
     let internal = [(); 3].map(|()| format!("127.0.0.1:{}", free_port()));

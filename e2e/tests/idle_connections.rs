@@ -9,7 +9,8 @@ use headwater_client::types::TopicConfig;
 use headwater_client::{Client, Record};
 use headwater_e2e::{Broker, BrokerOptions};
 
-/// The broker's connection limit, and the number of connections attempted.
+/// The broker's connection limit (`ALLOWED`), and the number of connections attempted
+/// (`ATTEMPTED`).
 const ALLOWED: usize = 4_000;
 const ATTEMPTED: usize = 5_000;
 

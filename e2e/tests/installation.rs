@@ -86,7 +86,7 @@ fn the_debian_package_installs_runs_and_has_a_valid_unit() {
     require_root();
     require(&[Tool::Dpkg, Tool::SystemdAnalyze]);
     let root = tempfile::tempdir().unwrap();
-    // dpkg's own database under the root.
+    // Create an empty dpkg database under the temporary root.
     std::fs::create_dir_all(root.path().join("var/lib/dpkg/updates")).unwrap();
     std::fs::create_dir_all(root.path().join("var/lib/dpkg/info")).unwrap();
     std::fs::write(root.path().join("var/lib/dpkg/status"), "").unwrap();
@@ -162,7 +162,7 @@ fn cargo_installs_it_from_the_repository() {
     let text = run(headwater.args(QUICKSTART).current_dir(directory.path()));
     assert!(text.contains("842 of 842 flights"), "{text}");
 
-    // Commands that this build omits explain how to install the full one.
+    // A command that this minimal build lacks must explain how to install the full build.
     let bucket = "s3://bucket?region=r&endpoint=http://127.0.0.1:1";
     let omitted: [&[&str]; 3] = [
         &["k8s", "status", "-A"],

@@ -89,8 +89,9 @@ async fn a_killed_broker_with_a_gibibyte_is_back_within_a_second() {
     assert!(took < Duration::from_secs(1), "took {took:?}");
 }
 
-/// The whole gibibyte is above the sync mark. It is verified, synced and reread from the medium
-/// before anything is served, so the disk bounds the time.
+/// The whole gibibyte is above the sync mark, so recovery verifies it, syncs it and rereads it from
+/// the device before anything is served. The restart time therefore depends on the disk and is not
+/// asserted.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs 1 GiB of disk space"]
 async fn a_killed_broker_with_an_unsynced_gibibyte_comes_back() {

@@ -29,9 +29,9 @@ pub(crate) enum ApplyOutcome {
     PendingDeletion { kind: String, name: String },
 }
 
-/// Applies a child resource. The operator owns the fields in `child` and leaves all others
-/// unchanged. Reads first, so that an up-to-date child costs no write and another owner's object is
-/// never taken over.
+/// Applies a child resource with server-side apply. The operator owns the fields in `child` and
+/// leaves all others unchanged. The existing object is read first, to skip the write if it is up to
+/// date and to avoid taking over an object that has a different owner.
 pub(crate) async fn ensure<K>(
     client: &Client,
     owner: &K,
@@ -102,7 +102,8 @@ fn dynamic_api(client: &Client, child: &Value) -> kube::Result<Api<DynamicObject
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Ownership {
-    /// Owned by this owner, or an orphan that the operator created and whose owner was deleted.
+    /// The object is owned by the given owner, or it has no owner and its labels show that the
+    /// operator created it.
     Ours,
     /// Owned by an earlier owner of the same kind and name.
     FormerOwner,
@@ -183,7 +184,8 @@ where
     let patch = json!({
         "apiVersion": K::api_version(&()),
         "kind": K::kind(&()),
-        // The UID prevents writing the status of another object with the same name.
+        // The UID makes the request fail if the resource has been deleted and recreated under the
+        // same name.
         "metadata": {"name": object.name_any(), "uid": object.uid()},
         "status": new,
     });
@@ -193,8 +195,9 @@ where
     Ok(())
 }
 
-/// Re-reads a resource, returning `None` if it was deleted or replaced. Irreversible decisions must
-/// use this, because the cached copy may lack the last status update or may have been deleted.
+/// Re-reads a resource from the API server, returning `None` if it was deleted or recreated. Call
+/// this before any irreversible action, because the cached copy may lack the last status update, or
+/// the resource may no longer exist.
 pub(crate) async fn get_latest<K>(api: &Api<K>, cached: &K) -> kube::Result<Option<K>>
 where
     K: Resource<DynamicType = ()> + Clone + DeserializeOwned + std::fmt::Debug,

@@ -49,8 +49,8 @@ pub struct Args {
     pub log_level: String,
 }
 
-/// Rejects a bare word that is not a level. It would be parsed as a module name and silence all
-/// other modules.
+/// Validates a log filter. Rejects a directive that has no `=` and is not a log level, because
+/// `EnvFilter` would parse it as a module name and silence all other modules.
 fn log_level(text: &str) -> Result<String, String> {
     let is_known = |word: &str| {
         let level = || word.trim().parse::<LevelFilter>().is_ok();

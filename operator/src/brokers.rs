@@ -114,7 +114,7 @@ pub trait Brokers: Send + Sync + 'static {
         cluster: Uuid,
         storage: String,
     ) -> ResponseFuture<i32>;
-    /// Makes an unformed broker join a cluster.
+    /// Instructs a broker that belongs to no cluster yet to join one.
     fn join(
         &self,
         endpoint: &BrokerEndpoint,
@@ -211,8 +211,8 @@ impl GrpcBrokers {
         if let Some(channel) = channels.get(address) {
             return Ok(channel.clone());
         }
-        // Evicts the addresses of deleted pods. Channels that are still in use are recreated on
-        // demand.
+        // Clear the cache so that the addresses of deleted pods do not accumulate. Channels that
+        // are still needed are recreated on demand.
         if channels.len() >= CHANNELS_MAX {
             channels.clear();
         }
@@ -479,7 +479,8 @@ impl Brokers for GrpcBrokers {
             let client = TierServiceClient::new(channel?);
             let mut client = client.max_decoding_message_size(RESPONSE_BYTES_MAX);
             let mut request = Request::new(v1::GetTierStatusRequest { topics: Vec::new() });
-            // Only this broker's own status, so that no other broker can delay the response.
+            // Request only this broker's own status, so that it does not query other brokers, which
+            // could delay the response.
             let direct = tonic::metadata::MetadataValue::from_static("1");
             request.metadata_mut().insert("headwater-direct", direct);
             let status = with_deadline(&address, client.get_tier_status(request)).await?;
@@ -537,7 +538,7 @@ mod tests {
         let in_use = Some("s3://logs".to_owned());
         assert_eq!(status(None, None), None);
         assert_eq!(status(Some(1), None), in_use);
-        assert_eq!(status(None, Some(9)), in_use, "before this start");
+        assert_eq!(status(None, Some(9)), in_use, "the store was reached before the broker last restarted");
         assert_eq!(tier_in_use(v1::GetTierStatusResponse::default()), None);
     }
 

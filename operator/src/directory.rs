@@ -11,7 +11,8 @@ use crate::brokers::BrokerEndpoint;
 /// Namespace and name of a Cluster.
 pub(crate) type ClusterKey = (String, String);
 
-/// Capacity of the change channel. A receiver that lags further rechecks all clusters.
+/// Capacity of the change channel. A receiver that falls further behind than this misses
+/// notifications, and rechecks all clusters instead.
 const CHANGES_MAX: usize = 256;
 
 /// The known broker endpoints of a cluster.
@@ -94,7 +95,8 @@ impl Directory {
         self.lock().keys().cloned().collect()
     }
 
-    /// Subscribes to the clusters whose preferred endpoint changes.
+    /// Returns a receiver that yields a cluster's key whenever the endpoint to send its requests to
+    /// changes.
     pub(crate) fn changes(&self) -> broadcast::Receiver<ClusterKey> {
         self.changes.subscribe()
     }

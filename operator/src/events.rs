@@ -49,8 +49,9 @@ async fn publish<K: Resource<DynamicType = ()>>(
         action: "Reconcile".to_owned(),
         secondary: None,
     };
-    // Events with the same reason and resource version are deduplicated: the first is kept and the
-    // rest are counted.
+    // The recorder deduplicates events with the same reason and object reference: it keeps the
+    // first note and counts the rest. Including the resource version makes a changed resource
+    // produce a new event.
     let reference = ObjectReference {
         resource_version: object.meta().resource_version.clone(),
         ..object.object_ref(&())

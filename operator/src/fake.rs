@@ -45,7 +45,7 @@ impl Log {
             .collect()
     }
 
-    /// `METHOD last-part-of-path` of each write.
+    /// Returns each write as its method followed by the last two segments of its path.
     pub(crate) fn summary(&self) -> Vec<String> {
         let last = |path: &str| {
             let parts: Vec<&str> = path.split('/').collect();

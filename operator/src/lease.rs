@@ -1,9 +1,10 @@
 //! Leader election among operators through a Lease, following client-go.
 //!
 //! The holder renews every `RENEW_INTERVAL`. A candidate that has seen no renewal for `DURATION` on
-//! its own clock may take the lease. A holder that cannot renew for `RENEW_DEADLINE` stops acting,
-//! which is before any other operator may start. The holder counts time during which its machine
-//! was suspended; candidates do not.
+//! its own clock may take the lease. A holder that cannot renew for `RENEW_DEADLINE` stops acting.
+//! That deadline is shorter, so the holder stops before any other operator may start. To stay on
+//! the safe side, the holder's clock includes time during which its machine was suspended, and the
+//! candidates' clocks do not.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -19,15 +20,18 @@ use rustix::time::ClockId;
 const DURATION: Duration = Duration::from_secs(15);
 /// A holder that cannot renew for this long stops acting.
 const RENEW_DEADLINE: Duration = Duration::from_secs(10);
-/// Duration of a seized lease. Long enough to remove the finalizers from thousands of resources.
+/// Duration of a lease taken with `seize`. Long enough to remove the finalizers from thousands of
+/// resources.
 const SEIZED_SECONDS: i32 = 120;
-/// Remaining duration of a seized lease once the work is done. Long enough for the deposed operator
-/// to be removed, but short for one that is reinstalled.
+/// Time for which a seized lease is still held after the finalizers are removed. Long enough for
+/// the previous holder to be uninstalled, but short enough that a reinstalled operator does not
+/// wait long.
 const SEIZED_LINGER_SECONDS: i32 = 10;
 /// Interval at which the holder renews and candidates poll.
 const RENEW_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Linux has two monotonic clocks, and the one that `Instant` uses stops during suspend.
+/// The clock for the renew deadline. `Instant` cannot be used, because on Linux its clock stops
+/// while the machine is suspended.
 #[cfg(target_os = "linux")]
 const BOOT_TIME: ClockId = ClockId::Boottime;
 #[cfg(not(target_os = "linux"))]
@@ -65,8 +69,8 @@ async fn with_timeout<T>(request: impl Future<Output = kube::Result<T>>) -> kube
         .unwrap_or_else(|_| Err(timed_out()))
 }
 
-/// The Lease as a candidate last observed it, and when. The time is local, because other clocks are
-/// not trusted.
+/// The Lease as a candidate last observed it, and the time at which the candidate last saw it
+/// change. The time is from the local clock, because other machines' clocks are not trusted.
 struct Observation {
     holder: String,
     version: Option<String>,
@@ -78,11 +82,12 @@ struct Observation {
 enum Step {
     /// Another candidate holds it.
     Wait,
-    /// It is free or already ours: acquire it (`transition`) or renew it.
+    /// The Lease is free, expired or already held by this candidate. `transition` is true if the
+    /// holder changes, and false for a renewal.
     Take { transition: bool },
 }
 
-/// Returns the action to take on a Lease that has not changed for `unchanged`.
+/// Returns the action to take on a Lease that has not changed for `unchanged_for`.
 fn next_step(spec: &LeaseSpec, identity: &str, unchanged: Duration) -> Step {
     match spec.holder_identity.as_deref() {
         Some(holder) if holder == identity => Step::Take { transition: false },
@@ -148,8 +153,9 @@ impl Lease {
         };
         while now() < renewed + RENEW_DEADLINE {
             tokio::time::sleep(RENEW_INTERVAL).await;
-            // Taken before the request, so that this deadline starts no later than the other
-            // candidates' timers.
+            // Read the clock before sending the request. The other candidates start their expiry
+            // timers only when they see the renewal, so the renew deadline never starts later than
+            // those timers.
             let sent_at = now();
             let remaining = (renewed + RENEW_DEADLINE).saturating_sub(sent_at);
             match tokio::time::timeout(remaining, self.try_acquire_or_renew(&mut seen)).await {
@@ -178,8 +184,9 @@ impl Lease {
         }
     }
 
-    /// Takes the lease from its current holder and waits until that holder has stopped. The lease
-    /// is not renewed, so operators resume after a while if the uninstall fails.
+    /// Takes the lease from its current holder and waits until that holder has stopped acting. The
+    /// lease is not renewed afterwards, so if the uninstall fails, it expires and the operator
+    /// resumes.
     pub(crate) async fn seize(&self) -> kube::Result<()> {
         if self.force_acquire(SEIZED_SECONDS).await? {
             // A holder that cannot reach the API server stops at its renew deadline.
@@ -188,8 +195,8 @@ impl Lease {
         Ok(())
     }
 
-    /// Shortens a seized lease. It is not released immediately, because the deposed operator has
-    /// yet to be removed.
+    /// Shortens a seized lease. It is not released immediately, because the previous holder is
+    /// still running until the uninstall completes, and would reacquire it.
     pub(crate) async fn end_seizure(&self) -> kube::Result<()> {
         self.force_acquire(SEIZED_LINGER_SECONDS).await.map(drop)
     }

@@ -65,8 +65,8 @@ async fn run_with_leader_election(
     let mut config = kube::Config::infer()
         .await
         .context("found neither an in-cluster configuration nor a kubeconfig")?;
-    // Reconciliations are retried anyway, and a rejection, such as of an eviction, must be reported
-    // instead of retried here.
+    // Disable the client's own retries. Failed reconciliations are retried anyway, and a rejected
+    // request, such as an eviction blocked by a disruption budget, must be reported in the status.
     config.default_retry = false;
     let client = ClientBuilder::try_from(config)?
         .with_layer(&CountRequests(metrics.clone()))
@@ -94,7 +94,8 @@ async fn run_with_leader_election(
         }
         metrics.leader.set(1);
         tracing::info!("acquired the lease; starting the controllers");
-        // Keep no state from an earlier term, because another operator may have acted since.
+        // Start with a fresh context each time the Lease is acquired, because another operator may
+        // have made changes in the meantime.
         let context = Context::new(
             client.clone(),
             settings.clone(),

@@ -23,8 +23,8 @@ use crate::directory::ClusterKey;
 /// Delay before a broken stream is reopened.
 const REOPEN_AFTER: Duration = Duration::from_secs(1);
 
-/// The single watch of a namespace's Clusters. Both controllers use it, and the Cluster controller
-/// drives it.
+/// The single watch of a namespace's Clusters. Both controllers read its cache, but only the
+/// Cluster controller polls its stream.
 pub(crate) struct ClusterWatch {
     pub(crate) namespace: String,
     pub(crate) store: Store<Cluster>,
@@ -57,7 +57,8 @@ impl Triggers {
         )
     }
 
-    /// Watches the Clusters of a namespace, and wakes the Topics of each that changes.
+    /// Starts watching the Clusters of a namespace. A change to a Cluster's spec triggers a
+    /// reconciliation of its Topics.
     pub(crate) fn watch(&mut self, namespace: &str) -> ClusterWatch {
         let api: Api<Cluster> = Api::namespaced(self.context.client.clone(), namespace);
         let (store, writer) = store();
@@ -65,7 +66,8 @@ impl Triggers {
         self.clusters.insert(namespace.to_owned(), wake);
         let (triggers, all, watched_namespace) =
             (self.clone(), store.clone(), namespace.to_owned());
-        // Ignore status changes, which reach Topics through the directory.
+        // Compare only the UID and generation, to ignore status changes. Topics learn of changes to
+        // a cluster's brokers through the `Directory`.
         let spec = |cluster: &Arc<Cluster>| {
             (
                 key_of(cluster),
@@ -87,7 +89,9 @@ impl Triggers {
                 if !now.contains_key(key) {
                     triggers.context.directory.mark_deleted(key.clone());
                 }
-                // After a relist, the store is updated only when the list completes.
+                // Trigger the Cluster explicitly too. During a relist the store is updated only
+                // when the list completes, so an earlier reconciliation may have seen the old
+                // object.
                 triggers.wake_cluster(key);
                 triggers.wake_topics(key, |_| true);
             }
@@ -136,14 +140,16 @@ impl Triggers {
                 }
                 let topics = now.topics.into_iter();
                 let now: HashMap<_, _> = topics.map(|topic| (topic.name.clone(), topic)).collect();
-                // Anything may have changed before the first response.
+                // Trigger the Topics whose metadata changed. The first response triggers all of
+                // them, because there is nothing to compare it with.
                 self.wake_topics(&cluster, |topic| {
                     let name = topic.full_name();
                     known.as_ref().map(|before| before.get(&name)) != Some(now.get(&name))
                 });
                 known = Some(now);
             }
-            // The Cluster controller will pick another broker.
+            // The stream has ended, so the broker may be down. Trigger the Cluster controller so
+            // that it selects another one.
             if known_health.is_some() {
                 self.wake_cluster(&cluster);
             }

@@ -12,7 +12,7 @@ use serde_json::Value;
 /// The objects of Cluster `demo`. A unit test keeps this file equal to what the operator creates.
 const CHILDREN: &str = "operator/src/cluster/tests/minimal-children.yaml";
 
-/// The object named `demo` of this kind in a YAML file.
+/// Returns the object of the given kind that is named `demo` in a YAML file.
 fn demo(path: &str, kind: &str) -> Value {
     serde_yaml::Deserializer::from_str(&chart::read(path))
         .map(|document| Value::deserialize(document).unwrap())

@@ -15,7 +15,7 @@ pub use call::call;
 pub use receiving::{Check, Receiving};
 pub use sending::Sending;
 
-/// Size from which a separate frame is cheaper than a copy.
+/// Minimum size at which sending a field as a separate frame is cheaper than copying it.
 const LARGE_BYTES: usize = 64 << 10;
 
 /// Size of the prefix of each message: a compression flag and a four-byte length.

@@ -79,7 +79,7 @@ impl Simulation {
                 }
             }
             process.members.confirmed_ms =
-                planted::instead(Bug::LeaseIgnored, confirmed_ms, now_ms);
+                planted::substitute(Bug::LeaseIgnored, confirmed_ms, now_ms);
         }
         process
             .running

@@ -26,8 +26,8 @@ const REPOSITORY: &str = "headwater/headwater";
 /// Number of hex digits of the content hash in a tag: 48 bits, short enough to read.
 const CONTENT_TAG_DIGITS: usize = 12;
 
-/// Guards against accidental growth, such as an unstripped binary. Every node pulls the image, and
-/// a broker that moves to a new node waits for the pull.
+/// Maximum size of the image archive. It guards against accidental growth, such as an unstripped
+/// binary. Size matters because a broker that moves to a new node must wait for the image pull.
 const ARCHIVE_BYTES_MAX: usize = 65_000_000;
 
 /// Builds the image.

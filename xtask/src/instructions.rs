@@ -77,8 +77,9 @@ fn exceeds_margin(now: u64, before: Option<u64>) -> bool {
     before.is_none_or(|before| MARGIN < change(now, before).abs())
 }
 
-/// Builds the optimised benchmark and returns its path. Also selects `headwater-core`, whose tests
-/// are built in release mode too, so that both builds use the same features.
+/// Builds the optimised benchmark and returns its path. `headwater-core` is selected too, because
+/// its tests are also built in release mode. Selecting it gives both builds the same features, so
+/// they can share compiled dependencies.
 fn build() -> Result<PathBuf> {
     let output = crate::cargo()
         .args(["bench", "--locked", "--no-run", "--bench", "instructions"])
@@ -98,7 +99,7 @@ fn build() -> Result<PathBuf> {
     bail!("cargo reported no executable")
 }
 
-/// Counts the instructions executed in `measured` for one path.
+/// Counts the instructions that the benchmark's `measured` function executes for one hot path.
 fn count(program: &Path, path: &str) -> Result<u64> {
     let output = Command::new("valgrind")
         .args(["--tool=callgrind", "--callgrind-out-file=/dev/null"])
@@ -112,7 +113,7 @@ fn count(program: &Path, path: &str) -> Result<u64> {
     collected(&stderr).with_context(|| format!("{path}: callgrind has counted nothing: {stderr}"))
 }
 
-/// `==1== Collected : 12345`
+/// Parses the instruction count from callgrind's output line, such as `==1== Collected : 12345`.
 fn collected(stderr: &str) -> Option<u64> {
     let line = stderr
         .lines()

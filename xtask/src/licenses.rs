@@ -72,8 +72,9 @@ pub(crate) fn install(tree: &mut Tree) -> Result<()> {
 
 /// The third-party crates that are linked for `target`, sorted by name and version.
 fn crates(target: &str) -> Result<Vec<Crate>> {
-    // The graph of `cargo metadata` includes features that only tests enable. `cargo tree` resolves
-    // them as the build does, given the same packages.
+    // Use `cargo tree` to find the linked crates. The graph of `cargo metadata` includes features
+    // that only tests enable, whereas `cargo tree` resolves features as the build does if it is
+    // given the same packages.
     let mut arguments = vec!["tree", "--edges=normal,no-proc-macro", "--no-dedupe"];
     arguments.extend(["--prefix=none", "--target", target]);
     arguments.extend(PACKAGES.iter().flat_map(|package| ["--package", package]));
@@ -130,7 +131,8 @@ fn linked(trees: &str) -> BTreeSet<(&str, &str)> {
         .collect()
 }
 
-/// Searches subdirectories too, because bundled C libraries keep their licences there.
+/// Returns the licence files of the crate at `root`. Searches subdirectories too, because bundled C
+/// libraries keep their licences there.
 fn license_texts(root: &Path) -> Result<Texts> {
     let mut texts = Texts::new();
     let mut directories = vec![PathBuf::new()];
@@ -185,7 +187,8 @@ fn other_texts() -> Texts {
     texts
 }
 
-/// Texts for a crate that is published without a licence file.
+/// Returns substitute texts for a crate that is published without a licence file: those of another
+/// crate with the same repository and licence, or else the standard Apache-2.0 text.
 fn substitute(without_file: &Crate, crates: &[Crate]) -> Result<Texts> {
     let sibling = crates.iter().find(|other| {
         !other.texts.is_empty()
@@ -200,7 +203,8 @@ fn substitute(without_file: &Crate, crates: &[Crate]) -> Result<Texts> {
         });
         return Ok(texts.collect());
     }
-    // Unlike the MIT and BSD licences, this one has no copyright line to fill in.
+    // Only Apache-2.0 can be substituted by its standard text. The MIT and BSD licences have a
+    // copyright line that would have to be filled in.
     ensure!(
         without_file
             .license
@@ -240,7 +244,8 @@ fn render(crates: &[Crate], others: &Texts) -> Result<String> {
         }
     }
 
-    // Copies of a text often differ in line ends and indentation.
+    // Group the texts by their words, because copies of one text often differ in line endings and
+    // indentation.
     let mut by_words = BTreeMap::<Vec<&str>, (Vec<&str>, &str)>::new();
     for (label, text) in &labelled {
         let words = text.split_whitespace().collect();
@@ -347,7 +352,8 @@ mod tests {
         ] {
             assert!(text.contains(expected), "{expected:?} is missing");
         }
-        // A workspace member, a macro, and dependencies of tests, build scripts and Windows.
+        // These must not be listed: a workspace member, a procedural macro, and dependencies that
+        // only tests, build scripts or Windows use.
         for name in [
             "headwater-log",
             "serde_derive",

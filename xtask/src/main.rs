@@ -105,7 +105,7 @@ fn execute(command: &mut Command) -> Result<()> {
 
 /// Builds and runs the benchmark. It is a separate program because it depends on the broker, and
 /// xtask must build even when the generated code is broken. All packages are built in one release
-/// build, because a different selection changes dependency features and causes rebuilds.
+/// build, because selecting different packages changes dependency features and causes rebuilds.
 fn compare(arguments: &[String]) -> Result<()> {
     let mut build = cargo();
     build.args([

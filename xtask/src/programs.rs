@@ -10,11 +10,13 @@ use cargo_metadata::{Metadata, MetadataCommand};
 use crate::tree::File;
 
 const BINARY: &str = "headwater";
-/// The binary runs as one of these programs when invoked under its name.
+/// Names of the symlinks to the binary. When invoked under one of these names, the binary runs as
+/// that program.
 const LINKS: [&str; 2] = ["headwater-broker", "headwater-operator"];
 
-/// Packages that are built together. The end-to-end test packages are included so that they reuse
-/// the build: a different selection changes dependency features and causes a rebuild.
+/// Packages that are built together. The end-to-end test packages are included so that the tests
+/// can reuse this build: selecting different packages changes dependency features and causes a
+/// rebuild.
 pub(crate) const PACKAGES: [&str; 5] = [
     "headwater-broker",
     "headwater-cli",
@@ -51,7 +53,8 @@ impl Profile {
     }
 }
 
-/// The binary, static and stripped.
+/// Returns the contents of the statically linked, stripped binary, building it first if `build`
+/// says so.
 pub(crate) fn binary(build: Build, workspace: &Metadata) -> Result<Vec<u8>> {
     let profile = match build {
         Build::Reuse(profile) => profile,
@@ -90,11 +93,11 @@ pub(crate) fn static_cargo() -> Command {
     if cfg!(target_os = "linux") {
         let flags = format!("CARGO_TARGET_{}_RUSTFLAGS", target().replace('-', "_"));
         command
-            // With an explicit target, even the host's, the flags do not apply to procedural
-            // macros, which the compiler must load dynamically.
+            // Set the target explicitly, even though it is the host's. Cargo then does not apply
+            // the flags to procedural macros, which the compiler must load dynamically.
             .env("CARGO_BUILD_TARGET", target())
             .env(flags.to_uppercase(), "-C target-feature=+crt-static")
-            // These would override the target's flags.
+            // These variables would override the target-specific flags.
             .env_remove("RUSTFLAGS")
             .env_remove("CARGO_ENCODED_RUSTFLAGS");
     }
@@ -172,7 +175,7 @@ fn stripped(path: &Path) -> Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// Program header that names the dynamic loader (`PT_INTERP`).
+/// Type of the ELF program header that names the dynamic loader.
 const INTERPRETER: u32 = 3;
 
 /// Returns whether a little-endian 64-bit ELF binary needs no dynamic loader, or `None` if it is

@@ -17,7 +17,8 @@ pub(crate) struct File {
     link: Option<&'static str>,
 }
 
-/// Files by path, relative to the root. In this order, a directory precedes its contents.
+/// Files by path, relative to the root. The map's sort order puts each directory before its
+/// contents.
 pub(crate) type Tree = BTreeMap<String, File>;
 
 impl File {

@@ -1,6 +1,6 @@
 //! Newtypes for the cluster's ids and counters.
 //!
-//! The width and meaning of persisted ones must never change.
+//! The width and meaning of the types that are persisted must never change.
 
 use std::fmt;
 
@@ -57,16 +57,16 @@ number! {
     PartitionIdx, u32
 }
 number! {
-    /// The number of commands that have changed the metadata. Also serves as the version of what a
-    /// command changed.
+    /// The number of commands that have changed the metadata. An entity's version is the revision
+    /// of the command that last changed it.
     Revision, u64
 }
 number! {
     /// A producer's id, from 1. Allocated by the metadata, never reused.
     ProducerId, i64
 }
-/// A broker under a specific registration. Progress made under an earlier registration does not
-/// count.
+/// A broker id together with the epoch of one registration of that broker. Progress that the broker
+/// made under an earlier registration does not count for a later one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct Peer {
     pub broker: BrokerId,

@@ -1,6 +1,8 @@
-//! The lease that a broker holds from the quorum, measured on its own monotonic clock. ADR 17 has the reasoning.
+//! The lease that a broker holds from the quorum, measured on the broker's monotonic clock. ADR 17
+//! has the reasoning.
 //!
-//! Each function takes the send time of the last message that the quorum has confirmed.
+//! In each function, `confirmed_ms` is the time at which the broker sent the last message that the
+//! quorum has confirmed.
 
 use crate::limits::{LEASE_GRACE_MS, QUORUM_SESSION_MS};
 
@@ -12,8 +14,9 @@ pub fn is_expired(confirmed_ms: u64, now_ms: u64) -> bool {
     now_ms.saturating_sub(confirmed_ms) >= QUORUM_SESSION_MS - MARGIN_MS
 }
 
-/// Whether follower acknowledgements can still substitute for an expired lease. A `confirmed_ms` of
-/// 0 means that the quorum has never confirmed this process.
+/// Whether the broker is within the grace period, in which `acks=all` appends need no lease because
+/// the followers' acknowledgements show that it still leads. A `confirmed_ms` of 0 means that the
+/// quorum has never confirmed this process.
 pub fn is_within_grace(confirmed_ms: u64, now_ms: u64) -> bool {
     confirmed_ms > 0 && now_ms.saturating_sub(confirmed_ms) < LEASE_GRACE_MS
 }

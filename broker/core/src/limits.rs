@@ -1,58 +1,65 @@
 //! Limits and timeouts of this crate, with their rationale.
 
-/// Maximum unacknowledged batches per idempotent producer and partition. The log remembers each
-/// producer's last 16 batches, so it could not detect retries of more.
+/// Maximum number of unacknowledged batches per idempotent producer and partition. The log
+/// remembers only each producer's last 16 batches, so with more in flight it could not recognise
+/// every retry as a duplicate.
 pub const PRODUCER_BATCHES_UNACKED_MAX: usize = 16;
 
-/// A follower that stays within this lag of the leader is proposed for the ISR. Appends may wait
-/// this long for it when it joins.
+/// A follower that stays within this lag of the leader is proposed for the ISR. When the follower
+/// joins, appends may have to wait up to this long for it to catch up.
 pub const REPLICA_JOIN_MS_MAX: u64 = 1_000;
-/// A follower that lags this long is removed from the ISR. Longer than a slow sync, and short
-/// enough that producers still retry.
+/// A follower that lags this long is removed from the ISR. The value is longer than a slow fsync
+/// takes, and short enough that producers are still retrying when the ISR shrinks.
 pub const REPLICA_LAG_MS_MAX: u64 = 10_000;
 /// An `acks=all` append that is not committed within this time fails and frees its memory. Long
 /// enough to remove a lagging follower from the ISR, and below the clients' 30 s timeout.
 pub const APPEND_WAIT_MS_MAX: u64 = 2 * REPLICA_LAG_MS_MAX;
-/// The append timeout without a lease. The ISR cannot shrink then, and producers should find
-/// another leader.
+/// The append timeout while the leader has no lease. It is short because the ISR cannot shrink
+/// without the quorum, so producers should look for another leader instead of waiting.
 pub const APPEND_WAIT_WITHOUT_LEASE_MS_MAX: u64 = 1_000;
-/// Time after the quorum's last confirmation during which `acks=all` needs no lease. It spans
-/// several elections. It is bounded because an operator may elect a replica outside the ISR.
+/// Time after the quorum's last confirmation during which a leader may acknowledge `acks=all`
+/// appends without a lease. It is long enough for several quorum elections. It must be bounded,
+/// because an operator may elect a replica outside the ISR as the new leader.
 pub const LEASE_GRACE_MS: u64 = 10_000;
 
-/// A broker is impaired if a disk probe, or most followers, make no progress for this long. Half of
-/// [`REPLICA_LAG_MS_MAX`], so that the leader transfers leadership before it shrinks the ISR.
+/// A broker counts as impaired if a disk probe has not completed, or most of its followers have
+/// made no progress, for this long. Half of [`REPLICA_LAG_MS_MAX`], so that an impaired leader
+/// transfers leadership before it would shrink the ISR.
 pub const STALL_MS: u64 = REPLICA_LAG_MS_MAX / 2;
 /// A leader probes its network once commits have waited this long for a follower.
 pub const PROBE_LAG_MS: u64 = 2_000;
-/// Consecutive failed network probes that mark a leader with lagging followers as impaired. A
-/// single failure may be a process pause.
+/// Number of consecutive failed network probes after which a leader with lagging followers is
+/// marked as impaired. One failure is not enough, because a process pause can cause it.
 pub const PROBE_FAILURES_MIN: u32 = 2;
 /// Maximum number of brokers per network probe, so that its cost does not grow with the cluster.
 pub const PROBE_PEERS_MAX: usize = 3;
 /// All probes must pass for this long before a fault counts as over, because single probes can pass
 /// on a lossy link.
 pub const PROBES_PASSED_MS: u64 = 4_000;
-/// Time from the end of a fault until the broker may lead again. It doubles with each relapse.
+/// Minimum time from the end of a fault until the broker may lead again. The period doubles each
+/// time the fault recurs.
 pub const RECOVERING_MS_MIN: u64 = 10_000;
-/// Upper bound of the recovery period. A broker that stays healthy this long starts over at
-/// [`RECOVERING_MS_MIN`].
+/// Upper bound of the recovery period. Once a broker has stayed healthy for this long, its period
+/// is reset to [`RECOVERING_MS_MIN`].
 pub const RECOVERING_MS_MAX: u64 = 30 * 60 * 1_000;
-/// A broker reclaims its leaderships once it has been live for this long, so that one in a crash loop gets none.
+/// A broker takes back leadership of the partitions whose preferred replica it is once it has been
+/// live for this long. The delay keeps a broker in a crash loop from becoming a leader.
 pub const RECLAIM_DELAY_MS: u64 = 15_000;
-/// Minimum interval between persisting a replica's high watermark. Each time costs one 64-byte
+/// Minimum interval between two writes of a replica's high watermark to disk. Each is one 64-byte
 /// write.
 pub const COMMIT_MARK_INTERVAL_MS: u64 = 500;
 
-/// Kafka's limit on topic names. It includes the namespace wherever Kafka clients see one, and for
-/// producers.
+/// Kafka's limit on the length of topic names. For topics, the length includes the namespace if
+/// Kafka clients see the namespace as part of the name. For producer names, it always includes the
+/// namespace.
 pub const NAME_BYTES_MAX: usize = 249;
-/// Maximum length of a Kafka setting's value, as in Kafka.
+/// Maximum length of the value of a Kafka topic setting, as in Kafka.
 pub const KAFKA_VALUE_BYTES_MAX: usize = i16::MAX as usize;
-/// Maximum length of a normalized number or keyword. Longer values count against
-/// [`KAFKA_LONG_VALUES_BYTES_MAX`].
+/// Maximum length of a short Kafka setting value, enough for any normalized number or keyword.
+/// Longer values count against [`KAFKA_LONG_VALUES_BYTES_MAX`].
 pub const KAFKA_VALUE_BYTES_SHORT: usize = 64;
-/// Maximum total size of a cluster's long Kafka values, which every broker holds in memory.
+/// Maximum total size of all Kafka setting values in the cluster that are longer than
+/// [`KAFKA_VALUE_BYTES_SHORT`]. Every broker holds them in memory.
 pub const KAFKA_LONG_VALUES_BYTES_MAX: usize = 4 << 20;
 /// A namespace is a DNS label (RFC 1123), as in Kubernetes.
 pub const NAMESPACE_BYTES_MAX: usize = 63;
@@ -73,9 +80,9 @@ pub const TIER_HEADS_PER_COMMAND_MAX: usize = 10_000;
 pub const IN_SYNC_CHANGES_PER_COMMAND_MAX: usize = 10_000;
 /// Maximum partition reassignments per command. Larger sets are split.
 pub const MOVES_PER_COMMAND_MAX: usize = 10_000;
-/// Maximum replicas that catch up on one broker at a time during reassignments, so that the first
-/// finish early and the source disks keep bandwidth for clients. Equal to the groups topic's
-/// partition count.
+/// Maximum number of replicas that catch up on one broker at a time during reassignments. The limit
+/// lets the first replicas finish early, and leaves the source disks with bandwidth for clients.
+/// Equal to the groups topic's partition count.
 pub const REPLICAS_CATCHING_UP_MAX: usize = GROUPS_TOPIC_PARTITIONS as usize;
 /// Maximum log end reports per command. Larger sets are split.
 pub const LOG_ENDS_PER_COMMAND_MAX: usize = 10_000;
@@ -105,17 +112,18 @@ pub const BROKERS_MAX: usize = 10_000;
 pub const REPLICATION_FACTOR_MAX: u32 = 15;
 /// Used when a topic specifies no replication factor and the cluster has enough brokers.
 pub const REPLICATION_FACTOR_DEFAULT: u32 = 3;
-/// Maximum deleted topics whose data removal is unconfirmed. Each needs confirmation from brokers,
-/// so without a limit a broker that never returns would grow the image forever.
+/// Maximum number of deleted topics whose data removal is unconfirmed. A deleted topic stays in the
+/// image until its brokers confirm the removal, so without a limit a broker that never returns
+/// would make the image grow forever.
 pub const DELETED_TOPICS_MAX: usize = 100_000;
 /// Upper bound of the image's counters, equal to the API's integer range. Real values stay far
 /// below it, so a higher persisted value is invalid.
 pub const COUNTER_MAX: u32 = i32::MAX as u32;
 /// Maximum named producers per cluster, about 300 bytes each.
 pub const NAMED_PRODUCERS_MAX: usize = 100_000;
-/// At [`NAMED_PRODUCERS_MAX`], a new name evicts the least recently used one if that has been
-/// unused this long (7 days). A name is used when its producer starts, so a weekly job keeps its
-/// name.
+/// Once there are [`NAMED_PRODUCERS_MAX`] named producers, a new name evicts the least recently
+/// used name if that name has been unused for this long (7 days). A name counts as used whenever
+/// its producer starts, so a weekly job keeps its name.
 pub const NAMED_PRODUCER_UNUSED_MS_MIN: i64 = 7 * 24 * 60 * 60 * 1_000;
 /// Producer ids allocated to a broker at once. Only one in a thousand InitProducer calls reaches
 /// the metadata, and a restart wastes few ids.
@@ -130,8 +138,9 @@ pub const RECOVERY_GAP: u64 = 1_000_000_000;
 pub const RECOVERY_LEADER_EPOCH_GAP: u32 = 100_000;
 /// The recovery gap for broker ids.
 pub const RECOVERY_BROKER_ID_GAP: u32 = 100;
-/// Maximum unconfirmed incarnations in a data directory. One is added at each start and once a
-/// minute. Without a quorum the list fills in 17 hours, and then drops entries from the middle.
+/// Maximum number of unconfirmed incarnation ids in a data directory's identity file. One is added
+/// at each start and once a minute. Without a quorum the list fills in 17 hours, after which
+/// entries are dropped from its middle.
 pub const INCARNATIONS_MAX: usize = 1_024;
 
 /// Maximum size of an encoded command: ten times a topic of [`TOPIC_PARTITIONS_MAX`] partitions
@@ -143,9 +152,9 @@ pub const QUORUM_HEARTBEAT_MS: u64 = 200;
 pub const QUORUM_ELECTION_TIMEOUT_MS_MIN: u64 = 1_000;
 /// Maximum election timeout. Timeouts are randomized so that two brokers rarely campaign at once.
 pub const QUORUM_ELECTION_TIMEOUT_MS_MAX: u64 = 2_000;
-/// A broker that sends nothing to the quorum's leader for this long is fenced and loses its
-/// leaderships. Longer than any election timeout, so that all live brokers can reach a new leader
-/// first.
+/// A broker that sends nothing to the quorum's leader for this long is fenced and stops leading its
+/// partitions. Longer than any election timeout, so that after a leader change all live brokers can
+/// reach the new leader before they are fenced.
 pub const QUORUM_SESSION_MS: u64 = 3_000;
 /// A voter that has not responded for this long is replaced by a learner, if one has caught up.
 /// Longer than a normal restart.
@@ -165,8 +174,8 @@ pub const IMAGE_BYTES_MAX: usize = 512 << 20;
 /// The metadata log is compacted once its commands exceed both this size and the size of its image.
 /// Replaying 8 MiB of commands takes about 0.1 s.
 pub const METADATA_LOG_BYTES_COMPACT: u64 = 8 << 20;
-/// Maximum size of a metadata log: an image, as much again in commands, and headroom for a failed
-/// compaction. A longer file is invalid and is not read into memory.
+/// Maximum size of a metadata log file. It allows for an image, commands of the same total size,
+/// and headroom for a failed compaction. A longer file is invalid and is not read into memory.
 pub const METADATA_LOG_BYTES_MAX: u64 = 4 * IMAGE_BYTES_MAX as u64;
 /// Maximum size of the identity file: ten times the frame plus [`INCARNATIONS_MAX`] ids.
 pub const IDENTITY_BYTES_MAX: usize = 256 << 10;

@@ -1,13 +1,13 @@
-//! A broker's self-check: it reports an [`Impairment`] when it cannot take writes, and reclaims its
-//! leaderships once it is healthy.
+//! A broker's self-check. It reports an [`Impairment`] when the broker cannot take writes. Once the
+//! broker is healthy again, it reclaims leadership of the partitions that prefer this broker.
 //!
 //! ```text
 //!  healthy ── fault ──▶ impaired ── probes pass ──▶ recovering ── back-off ──▶ healthy
 //! ```
 //!
-//! Lagging followers alone prove nothing, since they may be overloaded or faulty themselves. They
-//! count against the leader if its network probes fail too, or if most of them make no progress at
-//! all.
+//! Lagging followers alone do not show that the leader is faulty, since the followers may be
+//! overloaded or faulty themselves. The leader considers itself impaired only if its network probes
+//! fail too, or if most of its followers make no progress at all.
 
 #[cfg(test)]
 mod tests;
@@ -24,13 +24,13 @@ use crate::metadata::{Command, Image, Impairment, SAFETY_LEVEL};
 /// A follower's lag as seen by its leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FollowerLag {
-    /// Time that commits have been waiting for this follower, or 0 if they are not.
+    /// Time for which this follower has been holding back the high watermark, or 0 if it is not.
     pub lag_ms: u64,
     /// Time since the follower last made progress.
     pub idle_ms: u64,
 }
 
-/// The followers of all partitions that a broker leads, by broker.
+/// The lag of each follower broker, aggregated over all partitions that this broker leads.
 #[derive(Clone, Default, Debug)]
 pub struct FollowerLags(BTreeMap<BrokerId, FollowerLag>);
 
@@ -64,25 +64,27 @@ pub struct Observation {
     /// Age of the pending disk probe, or 0 if there is none.
     pub disk_probe_ms: u64,
     pub followers: FollowerLags,
-    /// For each of [`Monitor::probe_targets`], whether a large message reached it in time.
+    /// The network probe results: for each broker in [`Monitor::probe_targets`], whether a large
+    /// message reached that broker in time.
     pub probes: Vec<(BrokerId, bool)>,
 }
 
-/// Detects impairments, see the module documentation. The state lives in the metadata; this holds
-/// only timers.
+/// Detects impairments, see the module documentation. The impairment itself is stored in the
+/// cluster metadata. This struct holds only timers and probe counters.
 #[derive(Debug)]
 pub struct Monitor {
     registration: Peer,
     reclaims_leadership: bool,
     wants_probes: bool,
     probe_failures: u32,
-    /// Start of the current run of steps in which all probes passed.
+    /// Time since which all probes have passed in every step.
     passing_since_ms: Option<u64>,
     /// Time since which the broker has been unfenced with a valid session.
     connected_since_ms: Option<u64>,
     /// The impairment in the metadata, and the time it was first seen.
     last_impairment: (Option<Impairment>, u64),
-    /// Doubles with each fault that follows soon after the last one.
+    /// Minimum time in the recovering state. It doubles each time a fault occurs soon after the
+    /// previous recovery.
     recovery_backoff_ms: u64,
 }
 
@@ -117,8 +119,8 @@ impl Monitor {
             .collect()
     }
 
-    /// Returns the command to propose, if any. Later steps repeat it until the metadata reflects
-    /// it.
+    /// Returns the command to propose, if any. Later steps return the same command until its effect
+    /// is visible in the metadata.
     pub fn step(&mut self, image: &Image, observation: &Observation) -> Option<Command> {
         let local = image.broker(self.registration.broker)?;
         let is_standalone = image.brokers().nth(1).is_none();
@@ -130,7 +132,8 @@ impl Monitor {
         self.record_probes(image, observation);
         let is_connected = !local.fenced && !observation.session_expired;
         let connected_ms = elapsed(&mut self.connected_since_ms, is_connected, now_ms);
-        // A follower that is fenced or impaired explains its own lag.
+        // Ignore followers that are fenced or impaired: their lag says nothing about this broker's
+        // health.
         let is_healthy = |id| {
             image
                 .broker(id)
@@ -159,7 +162,8 @@ impl Monitor {
             && self.probe_failures == 0
             && observation.disk_probe_ms < PROBE_LAG_MS;
         let has_passed = elapsed(&mut self.passing_since_ms, passes, now_ms) >= PROBES_PASSED_MS;
-        // Probes start early, so that they have passed when the delay ends.
+        // Start probing `PROBES_PASSED_MS` before the reclaim delay ends, so that the probes have
+        // passed for long enough by then.
         let may_reclaim = self.reclaims_leadership
             && connected_ms >= RECLAIM_DELAY_MS - PROBES_PASSED_MS
             && image.can_reclaim_leadership(local.id);
@@ -200,7 +204,8 @@ impl Monitor {
         self.last_impairment = (impairment, now_ms);
     }
 
-    /// The network counts as faulty only if no broker that is still live was reached.
+    /// Counts consecutive rounds of failed network probes. A round fails only if no probe arrived
+    /// and at least one of the probed brokers is still live.
     fn record_probes(&mut self, image: &Image, observation: &Observation) {
         let is_live = |id| image.broker(id).is_some_and(|it| !it.fenced);
         let has_failed = observation.probes.iter().any(|(id, _)| is_live(*id))
@@ -216,7 +221,8 @@ impl Monitor {
     }
 }
 
-/// One stalled follower is more likely at fault than its leader.
+/// Whether more followers are stalled than are making progress. At least two must be stalled,
+/// because a single stalled follower is more likely to be faulty than its leader.
 fn are_most_stalled(followers: &[FollowerLag]) -> bool {
     let is_stalled = |it: &&FollowerLag| it.lag_ms >= STALL_MS && it.idle_ms >= STALL_MS;
     let stalled = followers.iter().filter(is_stalled).count();

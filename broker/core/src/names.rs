@@ -1,4 +1,5 @@
-//! Names of topics and producers: `namespace/name`, parsed once at the edge.
+//! Names of topics and producers, in the form `namespace/name`. They are parsed and validated once,
+//! when a request enters the broker.
 
 use std::fmt;
 use std::sync::Arc;
@@ -55,7 +56,7 @@ macro_rules! name {
         pub struct $name(Arc<str>);
 
         impl $name {
-            /// Parses `name` or `namespace/name`. A bare name is in `default_namespace`.
+            /// Parses `name` or `namespace/name`. An unqualified name is in `default_namespace`.
             pub fn parse(input: &str, default_namespace: &str) -> Result<$name, NameError> {
                 parse(input, default_namespace, $counts_namespace).map($name)
             }
@@ -115,11 +116,12 @@ impl TopicName {
         self.0.len() > NAME_BYTES_MAX
     }
 
-    /// Returns the other topic that would have the same Kafka name, if one could exist.
+    /// Returns the name of the other topic that would have the same Kafka name, if such a name is
+    /// valid.
     ///
-    /// Kafka's `namespace.name` is split at its first dot if such a topic exists, and otherwise is
-    /// a bare name in the default namespace. So `a/b` and `<default>/a.b` are ambiguous and must
-    /// not both exist.
+    /// A Kafka topic name `a.b` resolves to `a/b` if that topic exists, and otherwise to the
+    /// unqualified name `a.b` in the default namespace. The topics `a/b` and `<default>/a.b`
+    /// therefore must not both exist.
     pub fn collides_with(&self, default_namespace: &str) -> Option<TopicName> {
         let (namespace, name) = self.split();
         let other = if namespace == default_namespace {
@@ -128,7 +130,7 @@ impl TopicName {
         } else {
             format!("{default_namespace}/{namespace}.{name}")
         };
-        // No topic can have an invalid name.
+        // If the other name is invalid, no topic can have it, so there is no collision.
         TopicName::parse(&other, default_namespace).ok()
     }
 }

@@ -26,7 +26,8 @@ pub enum Role {
     /// Replicate from the leader.
     Follow {
         epoch: LeaderEpoch,
-        /// The last leader epoch that began without some previously committed records.
+        /// The last leader epoch that started with a loss of committed records, as after an unclean
+        /// election.
         loss_epoch: LeaderEpoch,
         /// `None` while the partition has no leader.
         leader: Option<BrokerId>,
@@ -50,14 +51,16 @@ impl Role {
         }
         let peer = |broker| Peer {
             broker,
-            // An unregistered member still counts, as having stored nothing.
+            // An ISR member whose broker is not registered gets the default epoch. It still counts
+            // as a member, one that has stored nothing.
             epoch: image
                 .broker(broker)
                 .map(|registered| registered.epoch)
                 .unwrap_or_default(),
         };
         let is_live = |broker| {
-            // Eligible replicas exist only while the ISR is too small. It then needs impaired brokers too.
+            // An impaired broker may join the ISR only while the ISR is below its minimum size. The
+            // eligible set is non-empty only in that state, so it serves as the test.
             let may_join =
                 |registered: &Broker| !registered.is_impaired() || !partition.eligible.is_empty();
             let registered = image.broker(broker);

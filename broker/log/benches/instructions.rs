@@ -42,7 +42,7 @@ fn main() {
         Some("open") => open(),
         Some("append") => append(),
         Some("read") => read(),
-        // No known argument, as when cargo runs it.
+        // Without a known argument, as when cargo runs this benchmark, run every path.
         _ => [encode, verify, open, append, read]
             .iter()
             .for_each(|path| path()),

@@ -15,13 +15,13 @@ const ENTRY_BYTES: usize = 20;
 pub struct AppendedBatch {
     pub base_offset: Offset,
     pub last_offset: Offset,
-    /// Wall-clock time of the append. Never earlier than that of a previous batch, to a precision
-    /// of one minute.
+    /// Wall-clock time of the append. Append times are monotonic to within one minute: if the clock
+    /// moves backwards, this can be up to a minute earlier than the time of a previous batch.
     pub append_time_ms: i64,
 }
 
-/// Records that the record at `offset` was appended at `ms`: earlier records no later, and later
-/// records no earlier.
+/// A point on the log's timeline: the record at `offset` was appended at time `ms`. Records before
+/// it were appended at or before `ms`, and records after it at or after `ms`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct AppendTimeMarker {
     pub(crate) offset: Offset,
@@ -53,7 +53,7 @@ impl AppendTimeMarker {
 /// increase, and times never decrease.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AppendTimes {
-    /// Shared with views.
+    /// Reference-counted, so that a `LogView` can share the markers without copying them.
     markers: Arc<Vec<AppendTimeMarker>>,
     /// Upper bound on the append time of all records.
     latest_ms: Option<i64>,
@@ -70,8 +70,9 @@ pub(crate) enum MarkerWrite {
 }
 
 impl AppendTimes {
-    /// Decodes the file, skipping markers that fail verification or are out of order. The caller
-    /// must supply the latest append time, because the newest markers may be missing.
+    /// Decodes the file, skipping markers that fail verification or are out of order. The newest
+    /// markers may be missing from the file, so the caller must then supply an upper bound on the
+    /// append times through `assume_latest`.
     pub(crate) fn decode(bytes: &[u8]) -> AppendTimes {
         let mut times = AppendTimes::default();
         for entry in bytes.chunks(ENTRY_BYTES) {
@@ -91,7 +92,8 @@ impl AppendTimes {
         times
     }
 
-    /// Raises the upper bound on all append times to `ms`, because markers may have been lost.
+    /// Raises the upper bound on all append times to at least `ms`. Needed after loading the file,
+    /// from which the newest markers may have been lost.
     pub(crate) fn assume_latest(&mut self, ms: i64) {
         self.latest_ms = Some(self.latest_ms.map_or(ms, |latest| latest.max(ms)));
     }
@@ -131,7 +133,7 @@ impl AppendTimes {
         self.markers.get(at).map(|mark| mark.ms).or(self.latest_ms)
     }
 
-    /// Returns the offset and time of each marker in a range.
+    /// Returns the offset and time of each marker whose offset is in `offsets`.
     pub(crate) fn within(&self, offsets: Range<Offset>) -> Vec<(Offset, i64)> {
         self.markers
             .iter()

@@ -8,7 +8,7 @@ pub fn crc32c(bytes: &[u8]) -> u32 {
 
 /// Extends `crc`, the checksum of the preceding bytes, over `bytes`.
 pub fn crc32c_append(crc: u32, bytes: &[u8]) -> u32 {
-    // The algorithm's final step inverts the state.
+    // CRC-32C inverts its state to produce the checksum, so invert `crc` to get the state back.
     let mut digest = Digest::new_with_init_state(CrcAlgorithm::Crc32Iscsi, u64::from(!crc));
     digest.update(bytes);
     digest.finalize() as u32

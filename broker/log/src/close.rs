@@ -67,8 +67,9 @@ impl ClosedState {
 
 impl Log {
     /// Shuts the log down cleanly: syncs the data and writes the index, producer snapshot, sync
-    /// mark and `state` file. The caller syncs the marks file, once for all partitions. Does
-    /// nothing if the log is unchanged since a clean start.
+    /// mark and `state` file. The marks file is not synced here: the caller syncs it once for all
+    /// partitions. Does nothing if the log was opened from a valid `state` file and has not changed
+    /// since.
     pub fn close(mut self) -> Result<(), LogError> {
         self.check_usable()?;
         if self.state_file_is_current {

@@ -10,7 +10,8 @@ impl Log {
         self.env.marks.committed(self.key)
     }
 
-    /// Persists the high watermark. Never syncs: the mark is durable after the next sync of its shard's marks.
+    /// Writes the high watermark to the marks file, without syncing. It becomes durable the next
+    /// time the marks of this log's shard are synced.
     pub fn write_commit_mark(&self, mark: CommitMark) -> Result<(), LogError> {
         self.env.marks.write_committed(self.key, mark)
     }

@@ -21,9 +21,9 @@ pub struct Now {
 }
 
 impl Now {
-    /// Returns whether records appended no later than `latest_ms` have been retained for `retention_ms`.
-    /// False if either is `None`: retention is unlimited, or the records may have just been
-    /// appended.
+    /// Returns whether records whose newest append time is `latest_ms` have outlived
+    /// `retention_ms`. Returns false if `retention_ms` is `None` (unlimited retention), or if
+    /// `latest_ms` is `None` (the append time is unknown, so the records may be new).
     pub fn is_expired(self, latest_ms: Option<i64>, retention_ms: Option<u64>) -> bool {
         let (Some(latest_ms), Some(retention_ms)) = (latest_ms, retention_ms) else {
             return false;

@@ -120,7 +120,8 @@ impl Epochs {
         Epochs::from_entries(&entries)
     }
 
-    /// Appends the epochs of `other` for offsets from `from` on. Existing entries are kept.
+    /// Appends the epochs that `other` has for offsets at or above `from`, skipping any that are
+    /// not newer than the last epoch here. Existing entries are never changed.
     pub fn extend(&mut self, other: &Epochs, from: Offset) {
         let first = other.at(from).map(|epoch| (epoch, from));
         let later = other

@@ -57,7 +57,7 @@ pub enum LogError {
         /// The limit, in bytes.
         max: usize,
     },
-    /// The seed for a new log is inconsistent.
+    /// The initial state (seed) given for a new log is inconsistent.
     #[error("{path} cannot be seeded: {detail}")]
     Seed {
         /// The partition's directory, relative to the data directory.
@@ -70,9 +70,9 @@ pub enum LogError {
 }
 
 impl LogError {
-    /// Returns whether the disk or quota is full. The log stays usable, and the append can be
-    /// retried once space is free. Always false for a sync: a failed sync is final, whatever the
-    /// cause.
+    /// Returns whether the disk is full or the quota is exceeded. The log stays usable, and the
+    /// append can be retried once space is free. Always false for a failed sync, even one caused by
+    /// a full disk, because a sync must never be retried.
     pub fn is_full(&self) -> bool {
         matches!(self, LogError::Io { action, source, .. } if *action != "sync" && is_full(source))
     }

@@ -23,8 +23,8 @@ struct State {
     by_use: BTreeMap<u64, PathBuf>,
     /// Logical clock for `by_use`: the number of uses so far.
     uses: u64,
-    /// Incremented on every invalidation. A file opened before an invalidation must not be inserted
-    /// after it: it may be stale.
+    /// Incremented on every invalidation. If it changes while a file is being opened, the file may
+    /// have been replaced in the meantime, so the new handle is not cached.
     invalidations: u64,
 }
 

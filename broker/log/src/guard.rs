@@ -1,10 +1,10 @@
-//! Disk guard: stops produce before the disk is full, and keeps a reserve for operations that must
-//! still work then.
+//! Disk guard: rejects produce requests before the disk is completely full, and holds a reserve of
+//! space for the operations that must keep working on a full disk.
 //!
 //! A reserve file occupies space during normal operation. When even a metadata write or a deletion
 //! hits ENOSPC, the reserve is released ([`DiskGuard::release_reserve`]), and it is reallocated
-//! once there is free space. Space owed to the reserve does not count as free, so releasing it does
-//! not resume produce.
+//! once there is free space. The space needed to reallocate the reserve does not count as free, so
+//! releasing the reserve does not by itself let produce requests resume.
 
 use crate::{Disk, DiskFile, DiskSpace, LogError};
 use std::io;
@@ -14,8 +14,9 @@ use std::sync::Arc;
 /// A file that only occupies space.
 const RESERVE_FILE: &str = "reserve";
 
-/// An empty marker file that exists while the disk is full. It preserves the state across a restart
-/// when free space is between the watermarks.
+/// An empty marker file that exists while the disk counts as full. When free space is between the
+/// low and the high watermark, the state depends on the previous state, so this file preserves it
+/// across a restart.
 const FULL_FILE: &str = "full";
 
 /// Chunk size for writing the reserve if the file system cannot preallocate.
@@ -62,7 +63,7 @@ fn decide(limits: GuardLimits, state: DiskState, held_bytes: u64, space: DiskSpa
     }
 }
 
-/// Monitors the free space of a data directory. The shell calls [`DiskGuard::check`] about once a
+/// Monitors the free space of a data directory. The broker calls [`DiskGuard::check`] about once a
 /// second.
 pub struct DiskGuard {
     disk: Arc<dyn Disk>,
@@ -131,8 +132,8 @@ impl DiskGuard {
         self.set_state(DiskState::Full);
     }
 
-    /// Sets the state and persists it for the next start. If the marker file cannot be created, the
-    /// next start relies on its own check.
+    /// Sets the state and persists it in the marker file for the next startup. If the file cannot
+    /// be created, the next startup decides from the free space alone.
     fn set_state(&mut self, state: DiskState) {
         if std::mem::replace(&mut self.state, state) == state {
             return;
@@ -158,8 +159,9 @@ impl DiskGuard {
         Ok(held_bytes)
     }
 
-    /// Releases the reserve if free space is less than its size. Call this at startup before any
-    /// write: recovery needs space, and nothing can be deleted until it is done. Blocking.
+    /// Releases the reserve if the free space is smaller than the reserve. Call this at startup
+    /// before any write: recovery needs space, and no segment can be deleted to free space until
+    /// recovery is done. Blocking.
     pub fn release_reserve_if_low(&mut self) -> Result<(), LogError> {
         let space = self.disk.space().map_err(reserve_error("measure"))?;
         if space.free_bytes < self.limits.reserve_bytes {

@@ -22,12 +22,13 @@ pub struct SyncJob {
     pub(crate) disk: Arc<dyn Disk>,
     /// Segment files with their base offsets.
     pub(crate) files: Vec<(Offset, Arc<dyn DiskFile>)>,
-    /// Innermost first.
+    /// Directories to sync, innermost first.
     pub(crate) dirs: Vec<PathBuf>,
     pub(crate) shared: Arc<Shared>,
     /// The log's generation when the job was created.
     pub(crate) generation: u64,
-    /// All unsynced data, if it is in a single segment whose directory entry is durable.
+    /// The unsynced bytes as one range that can be journaled. `None` unless they are all in a
+    /// single segment whose directory entry is already durable.
     pub(crate) range: Option<UnsyncedRange>,
 }
 
@@ -42,8 +43,9 @@ pub(crate) struct UnsyncedRange {
 }
 
 impl SyncJob {
-    /// Returns the number of bytes to journal instead of syncing. Returns `None` if there are too
-    /// many, or if the job covers more than appends to one segment.
+    /// Returns the number of bytes that would be written to the journal in place of syncing the
+    /// segment. Returns `None` if the job cannot be journaled: it has too many bytes, or covers
+    /// more than appends to one segment.
     pub fn journal_bytes(&self) -> Option<u64> {
         let bytes = self.range.as_ref().map(|range| range.to - range.from)?;
         (bytes <= JOURNAL_RUN_BYTES_MAX).then_some(bytes)
@@ -54,8 +56,9 @@ impl SyncJob {
         self.shared.generation.load(Ordering::Acquire) != self.generation
     }
 
-    /// Reads back the unsynced bytes. Returns `None` if they cannot be journaled, or differ from
-    /// what was written; the fallback sync of the file then reports the error.
+    /// Reads the unsynced bytes back from the segment, to copy them into the journal. Returns
+    /// `None` if the job cannot be journaled or the bytes differ from what was written. The caller
+    /// then syncs the segment file directly, which reports any write-back error.
     pub(crate) fn read_for_journal(&self) -> Result<Option<(&UnsyncedRange, Bytes)>, LogError> {
         let Some((range, len)) = self.range.as_ref().zip(self.journal_bytes()) else {
             return Ok(None);
@@ -136,7 +139,8 @@ pub struct StartJob {
 }
 
 impl StartJob {
-    /// Writes and syncs both offsets. Neither ever moves back, so jobs may run in any order.
+    /// Writes and syncs both offsets. The persisted offsets never decrease, so jobs may run in any
+    /// order.
     pub fn run(&self) -> Result<(), LogError> {
         self.shared.write_starts(|durable| {
             let starts = durable.merge(StartOffsets::new(self.log_start, self.local_start));

@@ -1,9 +1,11 @@
-//! The journal: a single sync for small appends to many partitions (`docs/format/journal.md`).
+//! The journal: makes small appends to many partitions durable with a single sync
+//! (`docs/format/journal.md`).
 //!
-//! Segments are written as usual. Their unsynced bytes are also written to the journal, and only
-//! the journal is synced. The segments are synced at the next checkpoint, and until then their
-//! frames are needed. After a crash, those frames are replayed into their segments before any log
-//! is opened, so the result is the same as if each segment had been synced.
+//! Segments are written as usual. Their unsynced bytes are also written to the journal, as a
+//! *frame*, and only the journal is synced. The segments are synced at the next checkpoint. Until
+//! then the frames hold the only durable copy and are *needed* (live); afterwards they are
+//! *obsolete*. After a crash, the needed frames are replayed into their segments before any log is
+//! opened, so the result is the same as if each segment had been synced.
 
 mod frame;
 mod replay;
@@ -28,7 +30,7 @@ pub use replay::JournalReport;
 
 const JOURNAL_DIR: &str = "journal";
 
-/// A journal is created only if this multiple of its size is free on the disk.
+/// A journal is created only if the free disk space is at least this many times the journal's size.
 const FREE_SPACE_FACTOR: u64 = 4;
 
 fn block_path(shard: usize, block: usize) -> PathBuf {
@@ -37,9 +39,9 @@ fn block_path(shard: usize, block: usize) -> PathBuf {
 
 /// The journals of a data directory, one per shard. Thread-safe.
 ///
-/// A journal alternates between two fixed-size blocks. Each group of appends is one frame, which is
-/// synced before the next is written. A block is reused once none of its frames is needed and a
-/// later synced frame records that.
+/// A journal alternates between two fixed-size files, called blocks. Each group of appends is one
+/// frame, which is synced before the next is written. A block is overwritten only when all of its
+/// frames are obsolete and the header of a later, synced frame says so.
 pub struct Journal {
     disk: Arc<dyn Disk>,
     limits: JournalLimits,
@@ -52,8 +54,9 @@ pub struct Journal {
 pub struct JournalLimits {
     /// Size of each of the two blocks.
     pub block_bytes: u64,
-    /// Maximum number of segments waiting for a checkpoint; their descriptors stay open until then.
-    /// A checkpoint starts at half this number. Further segments are synced directly.
+    /// Maximum number of journaled segments waiting for a checkpoint; their file descriptors stay
+    /// open until then. A checkpoint starts at half this number. Once the limit is reached, further
+    /// segments bypass the journal and are synced directly.
     pub files_max: usize,
 }
 
@@ -179,7 +182,9 @@ impl Journal {
             return Ok(false);
         }
         for (segment, file) in files {
-            // Keep the first handle: it receives every write-back error since it was opened.
+            // If the segment already has a handle, keep that one. The kernel reports to a handle
+            // only the write-back errors that occur after it was opened, so a newer handle could
+            // miss one.
             state.dirty.entry(segment).or_insert(file);
         }
         Ok(true)
@@ -190,7 +195,9 @@ impl Journal {
     pub fn forget(&self, key: PartitionKey, shard: usize) -> Result<(), LogError> {
         let mut state = self.wait_for_checkpoint(shard);
         state.check_usable()?;
-        // Obsolete frames are still replayed until a durable frame records that they are obsolete.
+        // Nothing to do if replay would skip every frame. Check `written_live_from`, not
+        // `live_from`: an obsolete frame is still replayed until a later, durable frame records
+        // that it is obsolete.
         if state.written_live_from == state.next_frame {
             return Ok(());
         }
@@ -204,15 +211,16 @@ impl Journal {
         if self.write_frame(shard, &mut state, builder)? {
             return Ok(());
         }
-        // No space for a frame: sync all segments, so that no frame is needed.
+        // There is no space for the `Forget` frame. Sync all journaled segments instead, which
+        // makes every frame obsolete.
         let dirty = std::mem::take(&mut state.dirty);
         state.fail_on_error(sync_files(&dirty))?;
         self.mark_empty(shard, &mut state)
     }
 
-    /// Starts a checkpoint if one is due: the other block is still needed, many files are dirty, or
-    /// the caller sets `is_overdue` because much time has passed. Returns `None` while another checkpoint
-    /// is running.
+    /// Starts a checkpoint if one is due: the inactive block still holds needed frames, half of
+    /// `files_max` segments are dirty, or the caller sets `is_overdue` because the last checkpoint
+    /// was long ago. Returns `None` if none is due, or while another checkpoint is running.
     pub fn begin_checkpoint(
         self: &Arc<Self>,
         shard: usize,
@@ -274,11 +282,12 @@ impl Journal {
         self.append(shard, state, builder)
     }
 
-    /// Switches to the other block if the frame does not fit. Returns `false` if that block is
-    /// still needed or the disk is full.
+    /// Makes space for a frame of `len` bytes, switching to the inactive block if it does not fit
+    /// in the active one. Returns `false` if the inactive block still holds needed frames or the
+    /// disk is full.
     fn ensure_capacity(&self, shard: usize, state: &mut State, len: u64) -> Result<bool, LogError> {
-        // Leave space after the frames for the frame that frees the other block, and for the second
-        // copy of the block header.
+        // Reserve space at the end of the block for two headers: an empty frame that records that
+        // the inactive block is obsolete, and the second copy of the block header.
         let capacity = self
             .limits
             .block_bytes
@@ -360,7 +369,8 @@ impl Journal {
         let file = self.disk.open(path, true)?;
         file.allocate(self.limits.block_bytes)?;
         let header = BlockHeader { salt: self.salt }.encode();
-        // Write two copies far apart: no frame can be recognized without the header.
+        // The header holds the salt, without which no frame can be verified. Write two copies far
+        // apart, so that damage to one does not lose the whole block.
         file.write_at(&[&header], 0)?;
         file.write_at(&[&header], self.limits.block_bytes - HEADER_BYTES as u64)?;
         Ok(file)
@@ -461,15 +471,17 @@ impl Checkpoint {
         self.files.len()
     }
 
-    /// Syncs part `part` of `parts`. Parts may be synced in parallel. Blocking.
+    /// Splits the segments into `parts` groups and syncs the group with index `part`. Groups may be
+    /// synced in parallel. Blocking.
     pub fn sync(&self, part: usize, parts: usize) -> Result<(), LogError> {
         let part = self.files.iter().skip(part).step_by(parts.max(1));
         let files = part.map(|(at, file)| (at, file));
         planted::unless(Bug::CheckpointUnsynced, || sync_files(files))
     }
 
-    /// Syncs the marks and releases the obsolete frames. Call this after all parts are synced. If
-    /// the checkpoint is dropped without it, the journal fails and rejects all further work.
+    /// Syncs the sync marks and declares the frames written before the checkpoint obsolete. Call
+    /// this after all parts are synced. If the checkpoint is dropped without this call, the journal
+    /// fails and rejects all further work.
     pub fn finish(mut self, marks: &MarkStore) -> Result<(), LogError> {
         marks.sync(self.shard)?;
         self.has_succeeded = true;

@@ -22,24 +22,25 @@ pub(crate) const PRODUCER_BATCHES_MAX: usize = 16;
 /// which a batch is never retried.
 pub(crate) const PRODUCER_IDLE_MS_MIN: i64 = 15 * 60 * 1000;
 
-/// Maximum producers per partition: 220 new ones per second for 15 minutes. Each takes 39 bytes in
-/// a snapshot.
+/// Maximum number of producers per partition. It allows 220 new producers per second for the 15
+/// minutes until they expire. Each takes 39 bytes in a snapshot.
 pub const PRODUCERS_MAX: usize = 200_000;
 
-/// Number of most recent producers per partition that never expire. Also the limit of older
-/// releases.
+/// The most recently active producers of a partition, up to this number, never expire. In older
+/// releases this was the maximum number of producers.
 pub const PRODUCERS_RETAINED_MIN: usize = 1_000;
 
-/// Maximum batches remembered per partition, besides each producer's newest. Each takes 28 bytes in
-/// a snapshot, which thus stays below [`SMALL_FILE_BYTES_MAX`].
+/// Maximum number of older batches remembered per partition, not counting each producer's newest
+/// batch. Each takes 28 bytes in a producer snapshot, so this limit keeps the snapshot below
+/// [`SMALL_FILE_BYTES_MAX`].
 pub(crate) const PRODUCER_HISTORY_MAX: usize = 200_000;
 
 /// Number of producer snapshots kept. A truncation below all of them rebuilds the state from the
 /// log.
 pub(crate) const PRODUCER_SNAPSHOTS_MAX: usize = 3;
 
-/// Minimum age at which a short retention rolls a segment. Rolling more often would fill the
-/// directory with small files.
+/// Lower bound on the age at which a segment is rolled because of a short retention time. Rolling
+/// more often would fill the directory with small files.
 pub(crate) const RETENTION_ROLL_MS_MIN: u64 = 60 * 1000;
 
 /// Minimum time between two append time markers.
@@ -64,5 +65,5 @@ pub const READ_NOWAIT_BYTES_MAX: usize = 256 * 1024;
 /// directly is just as fast.
 pub const JOURNAL_RUN_BYTES_MAX: u64 = 64 * 1024;
 
-/// Larger groups of appends are split into several journal frames. This bounds the memory used.
+/// Size at which a group of appends is split into several journal frames, to bound the memory used.
 pub(crate) const JOURNAL_FRAME_BYTES_MAX: u64 = 4 * 1024 * 1024;

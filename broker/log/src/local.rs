@@ -30,8 +30,9 @@ impl Log {
         self.local_start
     }
 
-    /// Returns the offset at which replication of this log starts: the base of the segment that
-    /// holds the local start, because batches are copied whole.
+    /// Returns the offset from which another replica starts copying this log: the base offset of
+    /// the segment that contains the local start. The local start itself may be in the middle of a
+    /// batch, and batches are copied whole.
     pub fn copy_start(&self) -> Offset {
         self.first_retained_base()
     }
@@ -41,9 +42,9 @@ impl Log {
         self.shared.durable_starts().log
     }
 
-    /// Returns the local start that local retention would set now: the end of a segment, at most
-    /// `tiered_end` and at most the active segment's base. Returns `None` if there is nothing to
-    /// delete. Pure.
+    /// Computes the new local start offset that local retention allows now, without changing
+    /// anything. It is the end of a segment, and exceeds neither `tiered_end` nor the base offset
+    /// of the active segment. Returns `None` if there is nothing to delete.
     pub fn plan_local_retention(
         &self,
         now: Now,
@@ -74,10 +75,13 @@ impl Log {
         Ok(self.start_job())
     }
 
-    /// Moves the log start back; no other operation does. Used when recovery reported
-    /// [`start_lost`](crate::RecoveryReport::start_lost) and fell back to the local start, but the
-    /// tier holds older records. Call it before an epoch starts. The local start is unchanged.
-    /// Durable once the returned job has run. Fails with `OutOfRange` below the durable log start.
+    /// Moves the log start offset backwards, which no other operation does. This is for when
+    /// recovery could not read the persisted log start (see
+    /// [`start_lost`](crate::RecoveryReport::start_lost)) and used the local start in its place,
+    /// although the tier holds older records.
+    ///
+    /// Call it before an epoch starts. The local start is unchanged. Durable once the returned job
+    /// has run. Fails with `OutOfRange` if `to` is below the durable log start.
     pub fn restore_start(&mut self, to: Offset) -> Result<StartJob, LogError> {
         self.check_usable()?;
         let durable_start = self.shared.durable_starts().log;

@@ -69,7 +69,7 @@ pub struct Log {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct PendingSync {
     pub(crate) end: Offset,
-    /// Location of `end`, in the form of [`Log::synced_at`].
+    /// Base offset of the segment that holds `end`, and the byte position in it.
     pub(crate) at: (Offset, u64),
     /// Whether the log was truncated after the job was created.
     pub(crate) is_stale: bool,
@@ -156,10 +156,14 @@ impl Log {
         if self.epochs.last() != Some(epoch) {
             let epochs = Arc::make_mut(&mut self.epochs);
             epochs.begin(epoch, self.end);
-            // Keep the epochs from the lowest of three offsets. The first segment's base: reads
-            // scan its batches before the log start. The log start: replicas query epochs whose
-            // records are in the tier. The last record, even if deleted: its epoch locates where
-            // two logs diverge.
+            // Drop the epochs that are no longer needed. An epoch is still needed if it covers any
+            // offset from the lowest of these three:
+            //
+            // - The base offset of the first segment, because a read may scan batches below the log
+            //   start.
+            // - The log start, because replicas query epochs whose records are only in the tier.
+            // - The last record, even if it was deleted, because its epoch shows where two logs
+            //   diverge.
             let first = self.segments.first().expect("a log has a segment");
             let last = Offset::new(self.end.get().saturating_sub(1));
             epochs.remove_below(first.base_offset().min(self.log_start).min(last));
@@ -361,8 +365,8 @@ impl Log {
         }
     }
 
-    /// Returns the unsynced ancestors of the partition's directory. A job that replaces a file
-    /// syncs the directory itself anyway.
+    /// Returns the unsynced directories above the partition's directory. The partition's directory
+    /// is left out, because a job that replaces a file in it syncs it anyway.
     pub(crate) fn unsynced_parent_dirs(&self) -> Vec<PathBuf> {
         self.unsynced_dirs().into_iter().skip(1).collect()
     }
@@ -406,7 +410,8 @@ impl Log {
         append_time_ms
     }
 
-    /// Best effort: a lost marker only delays retention.
+    /// Writes to the append times file. A failure is only logged, because a lost marker only delays
+    /// retention.
     pub(crate) fn write_append_marker(&self, write: MarkerWrite) {
         let path = files::named_path(self.key, APPEND_TIMES);
         let disk = &*self.env.disk;

@@ -21,8 +21,8 @@ use uuid::Uuid;
 /// Directory of the mark files.
 const MARKS_DIR: &str = "marks";
 
-/// Marker file that exists from a startup that finds the marks directory missing until the next
-/// `clear_unreadable`.
+/// Marker file which records that all marks were lost. A startup that finds the marks directory
+/// missing creates it, and `clear_unreadable` removes it.
 const LOST_FILE: &str = "marks.lost";
 
 fn shard_path(shard: usize) -> PathBuf {
@@ -39,8 +39,8 @@ pub enum MarkState {
         /// All records below this offset were durable.
         synced_end: Offset,
     },
-    /// There is no mark, but some slots are unreadable and one may have been this partition's. The
-    /// whole recovered log is treated as below the mark.
+    /// The partition has no readable mark, but one of the unreadable slots may have held it.
+    /// Recovery then assumes that the whole log had been synced.
     Lost,
 }
 
@@ -50,19 +50,20 @@ pub enum MarkState {
 pub struct CommitMark {
     /// All records below this offset were committed.
     pub end: Offset,
-    /// The leader epoch in which the mark was valid. A loss recorded for a later epoch invalidates
-    /// it.
+    /// The leader epoch in which this high watermark was valid. It no longer applies if the quorum
+    /// has recorded a data loss in a later epoch.
     pub epoch: LeaderEpoch,
 }
 
-/// Sync marks: `marks/shard-<n>`, two checksummed slots per partition.
+/// Stores the sync marks in the files `marks/shard-<n>`. Each partition has a pair of checksummed
+/// slots, which are written alternately.
 ///
 /// Thread-safe. A shard's lock is held while marks are written, but never while they are synced. A
 /// mark is durable after `sync`; until then, the previously synced mark stays intact. After a
 /// failed sync, all writes fail.
 ///
-/// A caller that lowers a mark must ensure that no `write` of an older, higher offset for that
-/// partition follows.
+/// After lowering a partition's mark, the caller must make sure that no delayed `write` raises it
+/// back to an offset from before the truncation.
 pub struct MarkStore {
     disk: Arc<dyn Disk>,
     /// One file per shard.
@@ -77,7 +78,7 @@ pub struct MarkStore {
 /// Damage in the mark files, such as slot pairs that were written but have no readable slot.
 #[derive(Default)]
 struct MarkDamage {
-    /// Unreadable (shard, pair) in the files in use.
+    /// Shard number and pair index of each unreadable slot pair in the files of the current shards.
     pairs: Vec<(usize, u64)>,
     /// Shards whose file was truncated: its length is not a valid one.
     truncated_shards: Vec<usize>,
@@ -120,8 +121,11 @@ impl MarkStore {
     }
 
     /// Writes new synced end offsets for a shard's partitions; they are durable after the next
-    /// `sync`. A write that hits a full disk is reported once and retried by any later call. Until
-    /// then that mark lags, as after a crash just before the write.
+    /// `sync`.
+    ///
+    /// If the disk is full, this call returns the error and the write is deferred. Later calls
+    /// retry it without reporting it again. Until it succeeds the stored mark is too low, which is
+    /// as safe as a crash just before the write.
     pub fn write(&self, shard: usize, ends: &[(PartitionKey, Offset)]) -> Result<(), LogError> {
         self.check_usable()?;
         let mut files = self.lock(shard);
@@ -187,8 +191,9 @@ impl MarkStore {
         self.lock(shard).is_dirty()
     }
 
-    /// Durably lowers a mark, or sets the first one. Call this before truncating the log. Writes
-    /// both slots, so that later damage to one cannot bring back the higher offset. Blocking.
+    /// Durably lowers a partition's mark, or creates it. Call this before truncating the log. Both
+    /// slots are written: if the other slot kept the higher offset, later damage to the new slot
+    /// would bring that offset back. Blocking.
     pub fn lower(&self, key: PartitionKey, end: Offset) -> Result<(), LogError> {
         let shard = self.shard_of(key);
         let mut committed = self.committed(key);

@@ -1,9 +1,9 @@
 //! Bugs that can be enabled at run time, to prove that the simulator finds them (feature
 //! `planted`).
 //!
-//! Each bug has one call site, where it either substitutes a wrong value ([`instead`]) or skips a
-//! step ([`unless`]). These calls have no effect without the feature, or while the bug is not
-//! planted.
+//! Each bug has one call site, where it either replaces a value with a wrong one ([`substitute`])
+//! or skips a step ([`unless`]). These calls have no effect without the feature, or while the bug
+//! is not planted.
 
 /// A plausible bug that the simulator must detect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,11 +34,12 @@ pub enum Bug {
     SweepAtOnce,
     /// A delayed garbage collection continues with its stale plan.
     SweepHeldUp,
-    /// A takeover of the objects by another process is not checked for.
+    /// A process does not check whether another process has taken over the tier's objects.
     OwnerIgnored,
-    /// A process takes over the objects from one that was started after it.
+    /// A process takes over a tier's objects from a process that was started later than itself.
     OwnerOfAnyEpoch,
-    /// A process continues alongside an owner that its cluster's metadata does not know.
+    /// A process keeps using a tier's objects although their recorded owner is unknown to its
+    /// cluster's metadata.
     OwnerOfAnyHistory,
     /// A broker treats its possibly stale metadata as current.
     LeaseIgnored,
@@ -52,7 +53,7 @@ pub enum Bug {
     TrustOldIndex,
     /// Uploads are added to a manifest in any order.
     ManifestGap,
-    /// After a rejection, uploads continue with the segments after a gap.
+    /// After an upload is rejected, the following segments are still uploaded, which leaves a gap.
     RejectedLeavesGap,
     /// Retention counts data twice if it is both local and in the tier.
     RetainCountsTwice,
@@ -66,7 +67,8 @@ pub enum Bug {
     UploadUnsynced,
     /// The tier acts on a log start that is not yet durable.
     StartNotDurable,
-    /// The cluster's fence is not checked.
+    /// A process keeps writing to the tier without checking whether its cluster has been fenced
+    /// there.
     FenceIgnored,
     /// A journal frame is treated as durable before it is synced.
     FrameUnsynced,
@@ -96,7 +98,8 @@ pub enum Bug {
     GroupReleaseUnconfirmed,
     /// Offset commits of members are not validated.
     GroupCommitUnchecked,
-    /// A partition that was added later gets the same start position as any other.
+    /// A partition that was added to a topic later is treated as having no committed offset,
+    /// instead of as a new partition.
     GroupAddedIsNowhere,
     /// The log start of a groups partition advances before all groups are rewritten.
     GroupStartEarly,
@@ -125,7 +128,7 @@ mod choice {
     }
 
     /// Returns `right`, or `wrong` if this bug is planted.
-    pub fn instead<T>(bug: Bug, right: T, wrong: T) -> T {
+    pub fn substitute<T>(bug: Bug, right: T, wrong: T) -> T {
         if PLANTED.get() == Some(bug) {
             wrong
         } else {
@@ -144,12 +147,12 @@ mod choice {
 }
 
 #[cfg(feature = "planted")]
-pub use choice::{instead, plant, unless};
+pub use choice::{plant, substitute, unless};
 
 /// Returns `right`: bugs cannot be planted without the feature.
 #[cfg(not(feature = "planted"))]
 #[inline(always)]
-pub fn instead<T>(_: Bug, right: T, _: T) -> T {
+pub fn substitute<T>(_: Bug, right: T, _: T) -> T {
     right
 }
 

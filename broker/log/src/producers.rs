@@ -11,7 +11,8 @@ use std::collections::{BTreeSet, HashMap, VecDeque};
 
 const MAGIC: [u8; 4] = *b"HWPR";
 
-/// Follows a producer id in place of its epoch and batches, and marks it as the highest expired id.
+/// In a snapshot, these bytes take the place of the epoch and batch count, and mean that the
+/// preceding producer id is the highest expired id.
 const EXPIRED: [u8; 3] = [0; 3];
 
 /// The result of checking a batch against the producer state before it is appended.
@@ -40,10 +41,10 @@ pub enum ProducerCheck {
     Fenced { current_epoch: i16 },
     /// The producer is unknown to this partition, and the sequence is not 0.
     Unknown {
-        /// Whether its state may have expired: a producer with this or a higher id has expired
-        /// here.
+        /// Whether the producer may have been known and then expired: true if a producer with this
+        /// or a higher id has expired in this partition.
         may_have_expired: bool,
-        /// Whether it could be added without evicting a recently active producer.
+        /// Whether the producer could be added without evicting a recently active producer.
         has_capacity: bool,
     },
     /// The producer is new, the limit is reached, and no known producer has been idle long enough
@@ -54,10 +55,12 @@ pub enum ProducerCheck {
     },
 }
 
-/// Applies batch headers to a producer snapshot, to get the state at the end of a segment that has
-/// no snapshot or was not yet sealed. Input and output are the bytes of a `.producers` file; a
-/// snapshot that fails verification is treated as empty. Headers have no append time, so they get
-/// the newest time in the snapshot.
+/// Applies batch headers to a producer snapshot and returns the new snapshot. This gives the state
+/// at the end of a segment that has no snapshot or is not yet sealed.
+///
+/// Input and output are the bytes of a `.producers` file; a snapshot that fails verification is
+/// treated as empty. Batch headers carry no append time, so the newest append time in the snapshot
+/// is used for them.
 pub fn producers_after(
     snapshot: Option<&[u8]>,
     headers: impl Iterator<Item = BatchHeader>,
@@ -94,8 +97,8 @@ pub fn highest_producer_id(snapshot: &[u8]) -> Option<i64> {
         .max(producers.expired_id_max)
 }
 
-/// State of all producers of a partition. Eviction is ordered by offset, so replicas and recovery
-/// evict the same producers.
+/// State of all producers of a partition. Producers are evicted in the order of their newest
+/// batch's offset, not by time, so that all replicas and recovery evict the same ones.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Producers {
     by_id: HashMap<i64, Producer>,
@@ -105,10 +108,11 @@ pub(crate) struct Producers {
     expired_id_max: Option<i64>,
     /// Number of remembered batches other than each producer's newest.
     history: usize,
-    /// Producers whose newest batch is below this offset have no history.
+    /// Producers whose newest batch is below this offset have been trimmed to that one batch.
+    /// `trim_history` resumes from here.
     trimmed_below: Offset,
-    /// A log end offset and the monotonic time when it was sampled. Producers whose newest batch is
-    /// below it have been idle since then.
+    /// A log end offset and the monotonic time at which it was sampled. A producer whose newest
+    /// batch is below that offset has been idle at least since that time.
     idle_sample: Option<(Offset, u64)>,
 }
 
@@ -339,8 +343,9 @@ impl Producers {
         }
     }
 
-    /// Evicts the producers beyond [`PRODUCERS_RETAINED_MIN`] that this process has observed idle for
-    /// [`PRODUCER_IDLE_MS_MIN`]. Stored append times are not used, because a crash can lose them.
+    /// Evicts producers that this process has observed to be idle for [`PRODUCER_IDLE_MS_MIN`], but
+    /// always keeps the [`PRODUCERS_RETAINED_MIN`] most recent ones. Idle time is measured on the
+    /// monotonic clock and not from stored append times, because a crash can lose those.
     pub(crate) fn expire(&mut self, log_end: Offset, monotonic_ms: u64) {
         if self.by_id.len() <= PRODUCERS_RETAINED_MIN {
             self.idle_sample = None;

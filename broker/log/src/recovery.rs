@@ -18,9 +18,9 @@ use std::io;
 use std::sync::Arc;
 
 impl Log {
-    /// Opens and recovers a log, or creates an empty one if its directory is absent. `clean` means
-    /// that the broker last shut down cleanly (files synced and closed), so the tail need not be
-    /// scanned.
+    /// Opens and recovers a log, or creates an empty one if its directory is absent.
+    /// `was_clean_shutdown` means that the broker synced and closed all files before it last
+    /// stopped, so the tail need not be scanned.
     pub fn open(
         env: &LogEnv,
         key: PartitionKey,

@@ -10,12 +10,13 @@ use std::sync::atomic::Ordering;
 
 impl Log {
     /// Drops all records and restarts the log at `local_start`, which must be after the current
-    /// end. The records from `log_start` up to there are taken to be in the tier. The log start
-    /// never moves back. Blocking; after an I/O error the log is unusable until it is reopened. A
-    /// crash leaves either the old log or the new one.
+    /// end. The records from `log_start` to `local_start` are assumed to be in the tier. The log
+    /// start never moves back. Blocking; after an I/O error the log is unusable until it is
+    /// reopened. A crash leaves either the old log or the new one.
     ///
-    /// `producers` is the producer state at `local_start`, see [`crate::LogView::copy_producers`].
-    /// If it fails verification, the state is empty.
+    /// `producers` is the producer snapshot at `local_start`, see
+    /// [`crate::LogView::copy_producers`]. If it fails verification, the producer state starts
+    /// empty.
     pub fn reset_to(
         &mut self,
         log_start: Offset,
@@ -58,11 +59,13 @@ impl Log {
         self.end = local_start;
         self.shared.clip_damage(local_start, local_start);
         self.producers = Producers::decode(producers).unwrap_or_default();
-        // The producer state cannot be rebuilt from this log's batches. Until the commit point, the
-        // snapshot is after the log end, so recovery would remove it.
+        // Sync the producer snapshot first, because the new log has no batches to rebuild it from.
+        // This is safe before the commit point: the snapshot's offset is after the old log's end,
+        // so recovery would remove it.
         let snapshot = files::offset_path(self.key, local_start, files::PRODUCERS);
         files::replace(&*self.env.disk, &snapshot, &self.producers.encode(), true)?;
-        // Commit point: offsets below the local start are never reused.
+        // Commit point. Once the new local start is durable, recovery resumes the log there and
+        // ignores the old records.
         self.start_job().run()?;
         let shard = self.env.marks.shard_of(self.key);
         self.env.journal.forget(self.key, shard)?;
@@ -80,8 +83,8 @@ impl Log {
         Ok(())
     }
 
-    /// Clears the leader epoch history. Until the start has moved, recovery rebuilds it from the
-    /// remaining batches.
+    /// Clears the leader epoch history. If the broker crashes before the new local start is
+    /// durable, recovery rebuilds the history from the old batches.
     fn clear_epochs(&mut self) -> Result<(), LogError> {
         Arc::make_mut(&mut self.epochs).truncate(Offset::ZERO);
         self.writable_epoch = None;

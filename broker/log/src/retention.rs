@@ -9,9 +9,10 @@ use headwater_record::Offset;
 use std::sync::Arc;
 
 impl Log {
-    /// Returns the log start that time and size retention would set now: the end of a segment, at
-    /// most `committed` and at most the active segment's base. Returns `None` if there is nothing
-    /// to delete. Considers only local segments, so it is not used for a partly tiered partition.
+    /// Computes the new log start offset that time and size retention allow now. It is the end of a
+    /// segment, and exceeds neither `committed` nor the base offset of the active segment. Returns
+    /// `None` if there is nothing to delete. Only local segments are considered, so this is not
+    /// used for a partition with data in the tier.
     pub fn retention_plan(&self, now: Now, committed: Offset) -> Option<Offset> {
         self.deletable_prefix_end(committed, |segment, remaining_bytes| {
             let retention_bytes = self.config.retention_bytes;

@@ -68,9 +68,10 @@ impl Log {
         Ok(())
     }
 
-    /// Writes a producer snapshot at the log end and removes the oldest ones. Keeps the snapshot at
-    /// the first retained segment, the only source of earlier state. Snapshots are derived, so a
-    /// failure only costs time later.
+    /// Writes a producer snapshot at the log end and removes the oldest snapshots. The one at the
+    /// first retained segment is always kept, because it is the only record of producers whose
+    /// batches were deleted. A failure is only logged: the state can be rebuilt from the log, just
+    /// more slowly.
     pub(crate) fn write_producer_snapshot(&self) {
         let disk = &*self.env.disk;
         let path = files::offset_path(self.key, self.end, PRODUCERS);

@@ -114,8 +114,8 @@ pub(crate) struct BatchContext<'a> {
 }
 
 impl BatchContext<'_> {
-    /// Decodes the header at the front of `bytes`, if it is valid in this context. Its base offset
-    /// must be `expected`, or may be higher unless `exact`.
+    /// Decodes the header at the front of `bytes`, if it is valid in this context. With `exact`,
+    /// its base offset must equal `expected`; without, it may also be higher.
     pub(crate) fn header(
         &self,
         bytes: &[u8],
@@ -136,8 +136,8 @@ impl BatchContext<'_> {
         Batch::verify(batch, BATCH_BYTES_MAX).ok()
     }
 
-    /// Returns whether a header is valid in this context. Its base offset must be `expected`, or
-    /// may be higher unless `exact`.
+    /// Returns whether a header is valid in this context. With `exact`, its base offset must equal
+    /// `expected`; without, it may also be higher.
     fn is_valid(&self, header: &BatchHeader, expected: Offset, exact: bool) -> bool {
         let base = header.base_offset;
         let offset_matches = if exact {
@@ -272,9 +272,10 @@ impl<'a> BatchScanner<'a> {
         Ok(None)
     }
 
-    /// Returns the base offset of the batch at `position`, if it is valid and the following data
-    /// continues from its end. A record value may contain a whole batch, which must never be
-    /// mistaken for one of the log's.
+    /// Returns the base offset of the batch at `position`, if the batch is valid and is followed by
+    /// the end of the segment or by a header with the next offset. The second check is needed
+    /// because a record value may itself contain a whole batch, which must never be mistaken for a
+    /// batch of this log.
     fn confirm_batch(&mut self, position: u64) -> Result<Option<Offset>, LogError> {
         let Some(batch) = self.batch_at(position, self.offset, false)? else {
             return Ok(None);

@@ -42,7 +42,8 @@ impl Log {
     /// start below the local start. A gap between two segments means that those records are lost.
     pub fn sealed(&self, limit: Offset) -> Vec<SealedSegment> {
         self.sealed_segments(limit)
-            // An empty segment remains where the log resumed after damage.
+            // Skip empty segments, which can be left at the offset where the log resumed after
+            // damage.
             .filter(|segment| segment.size_bytes() > 0)
             .map(|segment| SealedSegment {
                 base_offset: segment.base_offset(),

@@ -67,8 +67,8 @@ impl Log {
             .map_err(LogError::io("rename", &staging))?;
         dir.parent()
             .map_or(Ok(()), |parent| sync_dir(disk, parent))?;
-        // Write the mark last: a mark without its directory would look like damage. Until then, the
-        // local start serves as the mark.
+        // Write the sync mark last: a mark without its directory would look like data loss. If the
+        // broker crashes before this write, recovery uses the local start as the mark.
         if seed.end > Offset::ZERO {
             env.marks.lower(key, seed.end)
         } else {

@@ -132,7 +132,7 @@ impl Segment {
     }
 
     /// Returns the last indexed position before which all timestamps are less than `timestamp_ms`,
-    /// or `None` if all of the segment's timestamps are.
+    /// or `None` if no record of the segment has a timestamp at or above `timestamp_ms`.
     pub(crate) fn locate_time(
         &self,
         env: &LogEnv,
@@ -292,7 +292,8 @@ impl Segment {
         Ok(())
     }
 
-    /// Writes the index files. They are derived, so a failure costs only time later.
+    /// Writes the index files. A failure is only logged, because an index can be rebuilt from its
+    /// segment.
     pub(crate) fn write_index(&self, env: &LogEnv, index: &SegmentIndex) {
         let (end, size) = (self.end_offset(), self.size_bytes());
         self.invalidate_index_files(env);

@@ -12,8 +12,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// State shared between a log, its jobs and its views.
 #[derive(Default)]
 pub(crate) struct Shared {
-    /// Incremented before every truncation. Views from an earlier generation may then read
-    /// unexpected bytes.
+    /// Incremented before every truncation. A view created in an earlier generation may read bytes
+    /// that have since been truncated or overwritten.
     pub(crate) generation: AtomicU64,
     /// The synced contents of the `start` file. Nothing at or above `local` may be unlinked.
     durable_starts: Mutex<StartOffsets>,
@@ -41,8 +41,8 @@ impl Shared {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs `write` under the file lock. It receives the durable start offsets, and must persist
-    /// those that it returns.
+    /// Runs `write` while holding the lock on the `start` file. `write` receives the durable start
+    /// offsets, and must persist the offsets that it returns.
     pub(crate) fn write_starts(
         &self,
         write: impl FnOnce(StartOffsets) -> Result<StartOffsets, LogError>,

@@ -6,7 +6,8 @@ use headwater_record::Offset;
 
 const MAGIC: [u8; 4] = *b"HWST";
 
-/// Possible sizes of one copy in the file: with one offset, and with two.
+/// The file holds two copies of one frame. These are the possible sizes of a copy: with only the
+/// log start, and with both offsets.
 const COPY_BYTES: [usize; 2] = [16 + 8, 16 + 16];
 
 /// The two start offsets of a log: `log <= local`.

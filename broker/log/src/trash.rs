@@ -125,12 +125,13 @@ impl Trash {
         disk.rename(&dir, &deleted)
             .map_err(io_error("rename", &dir))?;
         let (topic, topics) = (topic_dir(key.topic), Path::new(TOPICS_DIR));
-        // Sync the new name first: a crash may leave both names, but never neither.
+        // Sync the directory that holds the new name first, so that a crash may leave both names,
+        // but never neither.
         for dir in [topics, &topic] {
             disk.sync_dir(dir).map_err(io_error("sync", dir))?;
         }
-        // This fails if other partitions remain. An empty directory would be unknown once the topic
-        // is deleted.
+        // Remove the topic's directory if it is now empty; this fails if other partitions remain.
+        // An empty directory left behind would be quarantined as unknown once the topic is deleted.
         if disk.remove_dir(&topic).is_ok() {
             disk.sync_dir(topics).map_err(io_error("sync", topics))?;
         }
@@ -158,9 +159,9 @@ impl Trash {
         Ok(stored)
     }
 
-    /// Queues topics whose deletion the metadata has not yet seen confirmed. A step reports them as
-    /// `finished` again even without a directory, because a crash may have come between the
-    /// deletion and its confirmation.
+    /// Queues deleted topics for which the metadata still awaits this broker's confirmation. `step`
+    /// reports each as `finished_topic` even if it has no directory, because the broker may have
+    /// crashed after deleting the files but before confirming.
     pub fn await_confirmation(&mut self, topics: impl Iterator<Item = Uuid>) {
         let known: HashSet<Uuid> = self.deleted.iter().copied().collect();
         self.deleted
@@ -192,7 +193,8 @@ impl Trash {
                 more: true,
             });
         }
-        // Remove the marks while the directory still exists, so that a crash resumes their removal.
+        // Remove the sync marks before the directory. If the broker crashes in between, the
+        // directory makes the next startup resume the deletion.
         self.env.marks.remove_topic(topic)?;
         if exists {
             disk.remove_dir(&dir).map_err(io_error("remove", &dir))?;
@@ -219,7 +221,8 @@ impl Trash {
             to = quarantine.join(format!("{name}.{number}"));
         }
         disk.rename(&from, &to).map_err(io_error("rename", &from))?;
-        // Sync the new name first: a crash may leave both names, but never neither.
+        // Sync the directory that holds the new name first, so that a crash may leave both names,
+        // but never neither.
         for dir in [quarantine, Path::new(TOPICS_DIR)] {
             disk.sync_dir(dir).map_err(io_error("sync", dir))?;
         }
@@ -280,8 +283,8 @@ fn deleted_replica_dir(key: PartitionKey) -> PathBuf {
     Path::new(TOPICS_DIR).join(format!("{topic}.{index}{DELETED_SUFFIX}"))
 }
 
-/// Recursively removes a directory, if it exists, and returns whether it is gone. Each removal
-/// except that of `dir` itself is charged to `budget`.
+/// Recursively removes a directory, if it exists, and returns whether it is gone. Each removed
+/// entry inside `dir` decrements `budget`, and the work stops when `budget` is 0.
 fn remove_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, LogError> {
     if disk.exists(dir).map_err(io_error("stat", dir))? {
         if !empty_dir(disk, dir, budget)? {
@@ -292,8 +295,8 @@ fn remove_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, L
     Ok(true)
 }
 
-/// Removes a directory's contents, charging each removal to `budget`. Returns whether it is now
-/// empty.
+/// Removes a directory's contents, decrementing `budget` for each entry and stopping when it is 0.
+/// Returns whether the directory is now empty.
 fn empty_dir(disk: &dyn Disk, dir: &Path, budget: &mut usize) -> Result<bool, LogError> {
     for (name, is_dir) in disk.list(dir).map_err(io_error("list", dir))? {
         let path = dir.join(name);
@@ -395,7 +398,8 @@ mod tests {
         }
     }
 
-    /// Checks the invariants after a completed startup, whenever power was lost before.
+    /// Checks the invariants that must hold after a completed startup, regardless of when power was
+    /// lost before it.
     fn check(disk: &SimDisk, context: &str) {
         let kept = files_below(disk, &topic_dir(KEPT));
         assert_eq!(kept, 6, "{context}: the kept topic is intact");

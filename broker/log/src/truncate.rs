@@ -24,11 +24,12 @@ impl Log {
     /// Removes all records at and above `end`, including the whole batch that contains `end`, and
     /// the epochs that start there. Durably lowers the sync mark and the epochs file first, then
     /// truncates and syncs the segments. Blocking; after an I/O error the log is unusable until it
-    /// is reopened. Fails with `OutOfRange` if it would remove records below the local start, or in
-    /// the same batch as it.
+    /// is reopened. Fails with `OutOfRange` if it would remove a record below the local start,
+    /// which includes the case that the batch containing `end` starts below the local start.
     pub fn truncate(&mut self, end: Offset) -> Result<(), LogError> {
         self.check_usable()?;
-        // An epoch may start exactly at the log end and have no records yet.
+        // Truncating at the log end removes no records, but must still remove an epoch that starts
+        // exactly there.
         if end > self.end || (end == self.end && !self.epochs.any_from(end)) {
             return Ok(());
         }
@@ -57,8 +58,8 @@ impl Log {
             offset: end,
         } = boundary;
         self.invalidate_state_file();
-        // Do this first, so that neither sync jobs in flight nor the journal can restore truncated
-        // data.
+        // Increment the generation and invalidate the journal frames first, so that neither a sync
+        // job in flight nor a journal replay can restore truncated data.
         self.shared.generation.fetch_add(1, Ordering::AcqRel);
         let shard = self.env.marks.shard_of(self.key);
         self.env.journal.forget(self.key, shard)?;
@@ -74,7 +75,8 @@ impl Log {
         self.shared
             .write_epochs(disk, self.key, self.epochs_version, &bytes)?;
 
-        // Remove snapshots first: one that describes truncated records must not outlive them.
+        // Remove producer snapshots before segments: after a crash, no snapshot may describe
+        // records that were truncated.
         self.remove_producer_snapshots(|offset, _| offset > end)?;
         let segments = Arc::make_mut(&mut self.segments);
         let removed = segments.split_off(last_retained + 1);

@@ -143,7 +143,7 @@ impl LogView {
         bytes_max: usize,
     ) -> Result<ReadSlice, LogError> {
         let view = &*self.0;
-        let from = planted::instead(Bug::UploadFromStart, from, from.max(view.log_start));
+        let from = planted::substitute(Bug::UploadFromStart, from, from.max(view.log_start));
         view.read(from, limit.min(view.end), bytes_max)
     }
 
@@ -163,15 +163,17 @@ impl LogView {
         self.0.append_times.latest_below(end)
     }
 
-    /// Returns the producer state at the copy start, for [`Log::reset_to`]. Empty if there is no
-    /// snapshot. Blocking.
+    /// Returns the producer snapshot at [`LogView::copy_start`], which a follower passes to
+    /// [`Log::reset_to`]. Empty if there is no snapshot. Blocking.
     pub fn copy_producers(&self) -> Result<Vec<u8>, LogError> {
         let (disk, key, start) = (&*self.0.env.disk, self.0.key, self.copy_start());
         let dir = files::partition_dir(key);
         let names =
             PartitionFiles::from_listing(disk.list(&dir).map_err(LogError::io("list", &dir))?);
-        // Only the newest snapshots are kept. Any producer evicted from a later snapshot would be
-        // evicted from the copy by then too.
+        // Only the newest snapshots are kept, so there may be none at `start`. Use the next one and
+        // remove its batches from `start` on. It may lack producers that were evicted after
+        // `start`, but the follower would evict those too by the time it reaches that snapshot's
+        // offset.
         for at in names.producers.into_iter().filter(|at| *at >= start) {
             let bytes = files::read_small(disk, &files::offset_path(key, at, PRODUCERS))?;
             if let Some(producers) = bytes.and_then(|bytes| Producers::decode(&bytes)) {
@@ -227,9 +229,10 @@ impl LogView {
 
     /// Returns the offset and timestamp of the first record between the local start and `limit`
     /// whose timestamp is at least `timestamp_ms`. Decodes only candidate batches, one at a time
-    /// and each within `decoded_bytes_max`, and skips damaged ones. Does not search the tier. Fails
-    /// with [`LogError::NotLocal`] if a segment was dropped meanwhile: retry with the tier first,
-    /// then a new view.
+    /// and each within `decoded_bytes_max`, and skips damaged ones. Does not search the tier.
+    ///
+    /// Fails with [`LogError::NotLocal`] if a segment's local copy was deleted during the search.
+    /// The caller should then search the tier, and after that a new view.
     pub fn find_time(
         &self,
         timestamp_ms: i64,
@@ -280,8 +283,8 @@ impl Snapshot {
         }
     }
 
-    /// Returns whether the log was truncated after the view was taken. Apparent damage may then
-    /// just be different records.
+    /// Returns whether the log was truncated after the view was taken. If so, data that fails
+    /// verification may not be damaged, but new records written in place of the truncated ones.
     fn is_stale(&self) -> bool {
         self.shared.generation.load(Ordering::Acquire) != self.generation
     }
@@ -342,7 +345,8 @@ impl Snapshot {
         }
     }
 
-    /// Records a damaged range and returns its error. Offsets below the local start are not a loss.
+    /// Records a damaged range and returns its `DataLoss` error. The part below the local start is
+    /// left out, because those records are deleted or in the tier.
     fn report_damage(&self, range: Range<Offset>) -> LogError {
         let local_start = self.local_start.max(self.shared.durable_starts().local);
         let range = range.start.max(local_start)..range.end;

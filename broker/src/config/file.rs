@@ -88,8 +88,8 @@ fn scalar(value: &Value) -> Option<String> {
     }
 }
 
-/// Returns the line of a block-style key. For a key in a flow mapping, returns the line of its
-/// nearest block-style ancestor.
+/// Returns the line number of the key at `path`. Only block-style YAML is searched: for a key
+/// inside a flow mapping (`{a: b}`), returns the line of its nearest block-style ancestor.
 fn line_of(yaml: &str, path: &[String]) -> Option<usize> {
     let mut lines: Vec<(usize, &str)> = (1..).zip(yaml.lines()).collect();
     lines.retain(|(_, line)| {

@@ -8,8 +8,8 @@ pub(super) fn check_level(text: &str) -> Result<String, String> {
     filter(text).map(|_| text.to_owned())
 }
 
-/// Prefix of the libraries that log the content of unreadable credentials at `warn` and every more
-/// verbose level. Their logging is disabled.
+/// Name prefix of the crates that log the contents of credentials they cannot parse, at level
+/// `warn` and more verbose levels. Their logging is always disabled.
 const CREDENTIAL_LOGGING_CRATES: &str = "reqsign";
 
 pub(crate) fn filter(text: &str) -> Result<EnvFilter, String> {

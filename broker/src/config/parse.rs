@@ -144,8 +144,9 @@ impl Settings {
     }
 }
 
-/// By default, listens on Kafka's port if the client port is the default one. A user who changed
-/// the client port, perhaps to run a second broker on the host, must choose the Kafka port too.
+/// Parses `listen.kafka`. With `auto`, the broker listens on Kafka's default port only if the gRPC
+/// client port is also the default. A user who changed the client port, perhaps to run a second
+/// broker on the host, must choose the Kafka port too.
 fn kafka(reader: &Reader<'_>) -> Result<KafkaListen, ConfigError> {
     let client = reader.text("listen.client", value::socket_address)?;
     reader.text("listen.kafka", |text| match text {
@@ -201,7 +202,9 @@ fn topics(reader: &Reader<'_>) -> Result<TopicDefaults, ConfigError> {
         }
     }
     let config = overrides.effective(&EffectiveConfig::default());
-    // The default batch size must not rule out segments of 1 MiB. A larger batch gets a segment of its own.
+    // The default `message_bytes_max` is 1 MiB plus the batch prefix. Leave the prefix out of the
+    // comparison, so that the default is compatible with 1 MiB segments. A batch larger than
+    // `segment_bytes` gets a segment of its own.
     if u64::from(config.message_bytes_max - BATCH_PREFIX_BYTES) > config.segment_bytes {
         return Err(reader.conflict(
             "topics.message_bytes_max",
@@ -273,7 +276,7 @@ fn optional_path(text: &str) -> Result<Option<PathBuf>, String> {
     (text != "none").then(|| expand_home(text)).transpose()
 }
 
-/// Reads keys by name and parses them in the form that the table specifies.
+/// Reads settings by name, and parses each according to its `Form` in the `KEYS` table.
 struct Reader<'a> {
     raw: &'a RawConfig,
 }
@@ -323,7 +326,7 @@ impl Reader<'_> {
         let form = form.expect("every numeric key has a form in the table");
         let (min, max) = form.range();
         let number = form.parse(text)?;
-        // A negative number only ever means unlimited.
+        // A negative number always means "unlimited", so it is exempt from the range check.
         let non_negative = u64::try_from(number).ok();
         let is_allowed = non_negative.is_none_or(|number| (min..=max).contains(&number));
         T::try_from(number)

@@ -143,8 +143,8 @@ fn is_foreign(name: &str, text: &str) -> bool {
         || name.starts_with("HEADWATER_E2E")
         || name.ends_with("_SERVICE_HOST")
         || name.contains("_SERVICE_PORT")
-        // Kubernetes sets an address such as tcp://10.0.0.1:7650. A plain number was meant as a
-        // setting.
+        // In a `*_PORT` variable, Kubernetes sets an address such as tcp://10.0.0.1:7650. A plain
+        // number there is a user's attempt at a setting, and is reported as unknown.
         || (name.ends_with("_PORT") && text.contains("://"))
         || name.split_once("_PORT_").is_some_and(|(_, rest)| {
             rest.starts_with(|c: char| c.is_ascii_digit())

@@ -42,9 +42,10 @@ pub struct Settings {
     pub offsets_retention: Duration,
     /// Time that a new classic group waits for more members before its first rebalance.
     pub first_rebalance_delay: Duration,
-    /// Whether the broker takes back the partitions whose preferred leader it is.
+    /// Whether the broker takes back the leadership of partitions for which it is the preferred
+    /// leader.
     pub reclaim_leadership: bool,
-    /// Rate limit for sending existing records to the new replicas of moves.
+    /// Rate limit for sending existing records to new replicas during a reassignment.
     pub move_bytes_per_second: u64,
     /// Whether the records of produced batches are checked.
     pub validate_batches: bool,
@@ -110,8 +111,8 @@ pub struct Storage {
     pub journal_block_bytes_max: u64,
 }
 
-/// Thresholds for treating the disk as full, with `low_water_bytes < high_water_bytes`. A `None` is
-/// derived from the disk size and the other watermark.
+/// Thresholds for treating the disk as full, with `low_water_bytes < high_water_bytes`. A field
+/// that is `None` (`auto`) is derived from the disk size and the other watermark.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskGuard {
     /// Size of the file that reserves space for metadata, groups and deletions; 0 disables it.

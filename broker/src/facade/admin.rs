@@ -63,7 +63,8 @@ impl Broker {
         self.authorize(principal, Action::Administer, Resource::Topic(&name))?;
         let partitions = plan.partitions.unwrap_or_else(|| self.default_partitions());
         let create = |image: &Image| {
-            // An existing topic is reported as such, even on a broker that is full.
+            // Skip the partition limit if the topic exists, so that the client gets "already
+            // exists" even from a broker that is at its limit.
             if image.topic(&name).is_none() {
                 self.check_partition_limit(partitions as usize)?;
             }
@@ -121,15 +122,16 @@ impl Broker {
 
     fn update_command(&self, topic: &Topic, change: &TopicChange) -> Result<Command, BrokerError> {
         check_id(topic, &change.topic_id)?;
-        // The command carries all settings, so they must come from the revision that it expects.
+        // The command replaces all settings, including the unchanged ones copied from `topic`. It
+        // must therefore expect exactly the revision of `topic`.
         let actual = topic.revision;
         if let Some(expected) = change.revision.map(Revision).filter(|it| *it != actual) {
             return Err(Rejected::RevisionMismatch { expected, actual }.into());
         }
         let requested_partitions = change.partitions.unwrap_or_default() as usize;
         self.check_partition_limit(requested_partitions.saturating_sub(topic.partitions.len()))?;
-        // Clusters of older brokers cannot change the replication factor, but must accept its
-        // current value.
+        // Omit the replication factor if it is unchanged. A cluster at an older feature level
+        // cannot change it, but must still accept a request that repeats the current value.
         let replication_factor = change
             .replication_factor
             .filter(|it| !topic.has_replication_factor(*it));
@@ -243,15 +245,19 @@ impl Broker {
         if let Some(topic) = self.image().topic_by_id(id).filter(|_| !validate_only) {
             return Ok(topic.clone());
         }
-        // A change that succeeded is reported as such, even if the topic has been deleted since.
+        // The request is a dry run, or the topic was deleted right after the change. In both cases,
+        // compute the resulting topic from the earlier image and report success.
         let image = preview(&before, &command)?;
         let topic = image.topic_by_id(id).expect("the command was accepted");
         Ok(topic.clone())
     }
 
     /// Builds a command from the image and proposes it, retrying if the topic changed in between.
-    /// An error is never based on a stale image. Returns the command and the image it was built
-    /// from, once the partitions have been opened or closed.
+    /// If building fails, catches up with the quorum and tries once more, so that a stale image
+    /// causes no error.
+    ///
+    /// Returns the command and the image it was built from, after this broker has opened or closed
+    /// the affected partitions.
     async fn submit(
         &self,
         validate_only: bool,
@@ -309,7 +315,8 @@ impl Broker {
         let delete = |image: &Image| {
             let topic = self.topic(image, principal, Action::Administer, name)?;
             check_id(topic, topic_id)?;
-            // Objects uploaded before `tier.url` was unset are deleted once it is set again.
+            // The topic may have objects from before `tier.url` was unset. Marking it as tiered
+            // ensures that they are deleted once a tier is configured again.
             let has_objects = topic.partitions.iter().any(|it| it.tier.is_some());
             Ok(Command::DeleteTopic(DeleteTopic {
                 id: topic.id,

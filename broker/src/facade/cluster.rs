@@ -8,12 +8,13 @@ use super::Broker;
 use crate::peer::contact::{self, Contact};
 
 impl Broker {
-    /// Stable across restarts.
+    /// Returns this broker's id, which is stable across restarts.
     pub fn id(&self) -> BrokerId {
         self.identity.broker_id
     }
 
-    /// Fixed when the data directory formed or joined its cluster.
+    /// Returns the cluster id, which was fixed when the data directory formed or joined its
+    /// cluster.
     pub fn cluster_id(&self) -> ClusterId {
         self.identity.cluster_id
     }
@@ -23,7 +24,7 @@ impl Broker {
         self.metadata.topology()
     }
 
-    /// Follows [`Broker::topology`].
+    /// Subscribes to changes of [`Broker::topology`].
     pub fn watch_topology(&self) -> watch::Receiver<u64> {
         self.metadata.watch_topology()
     }
@@ -33,27 +34,32 @@ impl Broker {
         self.metadata.catch_up().await;
     }
 
-    /// The local view, which may be stale.
+    /// Returns this broker's view of the quorum's status, which may be stale.
     pub fn quorum(&self) -> Status {
         self.metadata.quorum()
     }
 
-    /// False if the metadata here may be stale. The session also expires when a hung disk freezes the quorum's status.
+    /// Whether this broker is in contact with the quorum. If not, its metadata may be stale.
+    ///
+    /// The session is checked as well as the quorum's status, because a hung disk freezes the
+    /// status while the session still expires.
     pub fn in_quorum(&self) -> bool {
         contact::in_quorum(&self.metadata, &self.session, &self.clock)
     }
 
-    /// False without an internal listener.
+    /// Whether this broker can forward requests to other brokers, which requires an internal
+    /// listener.
     pub fn can_forward(&self) -> bool {
         self.forwarding.is_some()
     }
 
-    /// Subscribes to changes of this broker's contact with the quorum.
+    /// Subscribes to changes in whether this broker can reach the metadata quorum.
     pub fn contact(&self) -> watch::Receiver<Contact> {
         self.contact.subscribe()
     }
 
-    /// Whether clients should prefer another broker's metadata.
+    /// Whether this broker has lost contact with the quorum, so that clients should prefer another
+    /// broker's metadata.
     pub fn has_lost_quorum(&self) -> bool {
         *self.contact.borrow() != Contact::Connected
     }

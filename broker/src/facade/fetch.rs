@@ -181,8 +181,8 @@ impl Broker {
                     _ = draining.changed() => {}
                 }
             } else {
-                // Updates before the registration wake no waiter, so the next iteration reads once
-                // more.
+                // An update that arrived between the read and this registration does not wake the
+                // waiter. The loop therefore reads once more before it waits.
                 for index in unwatched.drain(..) {
                     reads[index].watch(&waiter, index);
                 }
@@ -209,11 +209,13 @@ impl Broker {
             .collect()
     }
 
-    /// Finalises one partition's result. Data loss is not reported if another replica is about to
-    /// take over, because the reader might skip those records.
+    /// Finalises one partition's result. If another replica is about to take over from this damaged
+    /// one, reports the partition as offline instead of reporting data loss. Otherwise the reader
+    /// might skip records that the other replica still has.
     fn finish(&self, PartitionRead { entry, mut fetched }: PartitionRead) -> FetchedPartition {
         self.report_damage(&fetched);
-        // The error replaces records that were read before it.
+        // The error replaces any records read earlier in this fetch, so the client must resume from
+        // the original offset.
         if let (Some((_, from)), Err(_)) = (&entry, &fetched.result) {
             fetched.next_offset = *from;
         }

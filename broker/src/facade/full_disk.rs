@@ -1,4 +1,5 @@
-//! The remedy for a full disk, depending on the tier.
+//! Builds the advice shown to an operator when the disk is full, which depends on where the tier is
+//! stored.
 
 use crate::runtime::findings::FindingReason;
 

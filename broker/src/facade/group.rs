@@ -37,7 +37,8 @@ impl Broker {
         self.kafka_group_key(namespace, name)
     }
 
-    /// Like `group_key`, but allows an empty name, under which old Kafka clients commit.
+    /// Like `group_key`, but allows an empty name, because old Kafka clients commit offsets with an
+    /// empty group id.
     pub fn kafka_group_key(&self, namespace: &str, name: &str) -> Result<GroupKey, BrokerError> {
         let namespace = match namespace {
             "" => &self.settings.default_namespace,
@@ -141,7 +142,8 @@ impl Broker {
     }
 
     /// Lists up to `max` groups visible to the principal whose keys sort after `after`. Covers all
-    /// brokers, or only this one if the principal connects to the others itself.
+    /// brokers for a proxied client. For a client that connects to each broker directly, covers
+    /// only the groups that this broker coordinates.
     pub async fn list_groups(
         &self,
         principal: &Principal,
@@ -218,7 +220,9 @@ impl Broker {
     }
 }
 
-/// Older brokers cannot replay a group with an empty name, and would read a sentinel as offset 0.
+/// Whether the request needs the feature level `KAFKA_LEVEL`. Older brokers cannot replay a group
+/// with an empty name, and would read a sentinel (a negative offset committed by a Kafka client) as
+/// offset 0.
 fn needs_kafka_level(group: &GroupKey, request: &Request) -> bool {
     match request {
         Request::Commit { offsets, .. }

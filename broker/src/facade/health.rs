@@ -21,7 +21,8 @@ use crate::runtime::findings::{Finding, FindingReason as Reason};
 use crate::runtime::limits::{COMPACT_BYTES_TOLERATED, GIB, MIB};
 use crate::tier::{BrokerTier, TierStatusSnapshot};
 
-/// Maximum number of holds that each get a finding. Further holds are only visible in the bucket.
+/// Maximum number of tier holds (placed by clusters restored from this one) that each get a
+/// finding. Further holds are only visible in the bucket.
 const HOLD_FINDINGS_MAX: usize = 10;
 
 impl Broker {

@@ -26,7 +26,8 @@ impl Broker {
             self.metadata.catch_up().await;
         }
         let image = self.image();
-        // A tier stored on a lost disk is lost with it.
+        // If the tier is stored on a broker's own disk, it was lost together with the broker being
+        // replaced, so a replacement does not require a shared tier.
         let keeps_tier = !matches!(operation, Operation::Replace { .. });
         let planned = operation.plan(&image)?;
         let copied = planned.plan.moves.iter().filter(|replica_move| {
@@ -62,8 +63,8 @@ impl Broker {
         self.metadata
             .raise_feature_level(command.feature_level())
             .await?;
-        // Validate locally first: even a rejected command takes an entry in the quorum's log, and
-        // the operator retries continually.
+        // Validate against the local image first. Even a rejected command takes an entry in the
+        // quorum's log, and the Kubernetes operator retries continually.
         (*self.image()).clone().apply(&command)?;
         self.metadata.propose(command).await?;
         Ok(())

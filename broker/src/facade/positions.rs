@@ -53,16 +53,16 @@ impl Broker {
                 });
             }
             let on_disk = partition.clone();
-            // A decoded batch can be large, so lookups are serialized. The lock is held even if the
-            // caller is cancelled.
+            // A decoded batch can be large, so only one lookup runs at a time. The guard moves into
+            // the blocking task, so the lock stays held even if the caller is cancelled.
             let guard = self.shared.timestamp_lookup_lock.clone().lock_owned().await;
             let resolved = blocking(move || {
                 let _guard = guard;
                 on_disk.resolve(position)
             })
             .await;
-            // Retry if the local start moved: records dropped from the disk in between were covered
-            // by neither lookup.
+            // Retry if the local start offset has moved. Records removed from the disk between the
+            // tier lookup and the local lookup were searched by neither.
             if partition.published()?.view.local_start() == local_start {
                 return resolved;
             }

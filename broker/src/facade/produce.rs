@@ -36,7 +36,8 @@ pub struct ProduceRequest {
     pub order: Option<Order>,
     /// The rule that identifies a retry as a duplicate.
     pub duplicate_match: DuplicateMatch,
-    /// Decides whether an unknown producer may resume with this batch.
+    /// Position of the batch among the producer's in-flight batches. It decides whether a producer
+    /// that the partition has no state for may resume with this batch.
     pub pipeline: PipelinePosition,
 }
 
@@ -70,7 +71,8 @@ impl Broker {
         Ok(Batch::verify(bytes, MESSAGE_BYTES_MAX as usize)?)
     }
 
-    /// Waits for memory for a client's request. The caller reads nothing meanwhile, which is the back-pressure.
+    /// Waits until memory is available for a client's request. The caller stops reading from the
+    /// connection while it waits, which applies back-pressure to the client.
     pub async fn reserve_request(&self, bytes: usize) -> OwnedSemaphorePermit {
         self.memory.ingest.take(bytes).await
     }
@@ -98,7 +100,8 @@ impl Broker {
         ProduceResult { partition, result }
     }
 
-    /// Must follow each [`Broker::append`] of a client's batch.
+    /// Records the result of an append in the metrics, and raises the producer limit if necessary.
+    /// Must be called after each [`Broker::append`] of a client's batch.
     pub fn observe_produce(&self, records: u32, bytes: usize, error: Option<&BrokerError>) {
         self.metrics
             .observe_produce(records, bytes, error.is_none());
@@ -107,8 +110,9 @@ impl Broker {
         }
     }
 
-    /// Raises the feature level in the background if a batch was rejected because of the lower
-    /// producer limit and all brokers support the higher one. The producer's retry then succeeds.
+    /// Raises the feature level in the background if a batch was rejected by the producer limit of
+    /// the current level, and all brokers support the level that has a higher limit. The producer's
+    /// retry then succeeds.
     fn raise_producer_limit(&self, rejection: &Rejection) {
         let (image, level) = (self.image(), KAFKA_LEVEL);
         let should_raise = matches!(rejection, Rejection::TooManyProducers { .. })

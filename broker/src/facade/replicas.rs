@@ -14,7 +14,7 @@ impl Broker {
         }
     }
 
-    /// As of the last disk check.
+    /// Returns the disk space measured by the last disk check.
     pub(crate) fn disk_space(&self) -> DiskSpace {
         self.storage.space()
     }

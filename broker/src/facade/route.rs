@@ -50,8 +50,8 @@ impl Broker {
         self.route_for(principal, topic, partition)
     }
 
-    /// Returns the route to a partition of an already authorised topic. A direct principal gets an
-    /// error with the leader's address instead of a remote route.
+    /// Returns the route to a partition of an already authorised topic. A client that connects to
+    /// leaders directly gets an error with the leader's address instead of a remote route.
     pub fn route_for(
         &self,
         principal: &Principal,

@@ -25,7 +25,7 @@ pub struct PartitionTier {
     pub tiering: bool,
     /// The local segments.
     pub view: TierView,
-    /// The partition's head in the tier.
+    /// The partition's tier head, which identifies its current manifest.
     pub head: Option<Head>,
     /// All records below this offset are committed.
     pub high_watermark: Offset,

@@ -17,8 +17,8 @@ use crate::tier::{BrokerTier, head};
 
 /// An event emitted during a verification.
 pub enum VerifyEvent {
-    /// Total objects and bytes to check. Sent once, when known, and never if the verification
-    /// finishes first.
+    /// Total objects and bytes to check. Sent once, when they have been counted; not sent if the
+    /// verification finishes before the count.
     Total(u64, u64),
     /// Objects and bytes checked so far.
     Progress(u64, u64),
@@ -76,7 +76,8 @@ impl Broker {
         let image = self.image();
         let topics = self.tier_topics(&image, principal, topics)?;
         let targets: Vec<Target> = topics.into_iter().flat_map(targets).collect();
-        // Counted concurrently, so that the first problem is reported early.
+        // Count the objects concurrently with the verification, so that counting does not delay the
+        // report of the first problem.
         let counting = async {
             let (objects, bytes) = self.count_objects(tier, &targets).await;
             drop(events.send(VerifyEvent::Total(objects, bytes)).await);
@@ -163,7 +164,8 @@ impl Verifier<'_> {
                     self.summary.unchecked += 1;
                     return Ok(());
                 }
-                // Retention may have deleted it since.
+                // Retention may have deleted the object since the manifest was read, so report it
+                // only if the current head still covers it.
                 let head = self.broker.current_head(target.key);
                 if head.is_some_and(|head| head.start < entry.end) {
                     is_intact = false;

@@ -12,7 +12,8 @@ use tokio::time::{Instant, timeout};
 use super::parts::MonitorParts;
 use crate::runtime::limits::GROUP_BACKUP_TIMEOUT;
 
-/// The file in which a restore leaves the offsets for the first start.
+/// The file in which a restore saves the committed offsets, so that the broker can commit them when
+/// it first starts.
 pub(crate) const RESTORED_OFFSETS_FILE: &str = "restored-groups";
 
 /// The time and content of the last backup of each local coordinator.
@@ -31,8 +32,8 @@ impl Backup {
         else {
             return;
         };
-        // Without a lease, another broker may already be the coordinator, and only that one may
-        // write.
+        // Without a lease, another broker may already be the coordinator, and only the current
+        // coordinator may write the backup.
         if !parts.session.has_lease(parts.clock.now().monotonic_ms) {
             return;
         }

@@ -279,7 +279,8 @@ impl ActiveCoordinator {
         }
     }
 
-    /// Kafka clients receive only an error code, so the remedy has to be in the log.
+    /// Logs a rate-limited warning if a request hit the group memory limit. Kafka clients receive
+    /// only an error code, so the broker's log is the only place that shows the remedy.
     fn warn_if_out_of_memory(&mut self, response: &Result<Response, Rejection>) {
         let is_limit = |error: &&Rejection| matches!(error, Rejection::TooManyGroups { .. });
         let error = match response {
@@ -301,8 +302,8 @@ impl ActiveCoordinator {
         }
     }
 
-    /// Advances the log start. If this fails, the next coordinator only replays more than
-    /// necessary.
+    /// Advances the log start offset. A failure is harmless: the next coordinator just replays more
+    /// records than necessary.
     fn advance_log_start(&self, start: Offset) {
         let handle = self.partition.clone();
         tokio::spawn(async move {

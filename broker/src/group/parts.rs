@@ -23,11 +23,11 @@ pub(crate) struct CoordinatorParts {
     pub(crate) session: Session,
     pub(crate) clock: Clock,
     pub(crate) state_memory: GroupMemory,
-    /// For batches until they are committed.
+    /// Memory budget for batches that are appended but not yet committed.
     pub(crate) append_memory: PeerBudget,
 }
 
-/// For the task that measures the groups' lag and backs up their offsets.
+/// Dependencies of the task that measures the groups' lag and backs up their offsets.
 pub(crate) struct MonitorParts {
     pub(crate) metadata: MetadataHandle,
     pub(crate) registry: Arc<Registry>,

@@ -4,7 +4,8 @@ use headwater_core::group::{Input, Rejection, Response};
 use headwater_core::replica::Ticket;
 use tokio::sync::oneshot;
 
-/// A query to a coordinator, with its reply channel. If it is dropped, the coordinator has stopped.
+/// A query to a coordinator, with its reply channel. If the query is dropped without a reply, the
+/// coordinator has stopped.
 pub(super) struct Query {
     /// Builds the input from the ticket that the driver assigns.
     pub(super) input: Box<dyn FnOnce(Ticket) -> Input + Send>,

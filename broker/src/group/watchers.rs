@@ -41,7 +41,8 @@ pub struct AssignmentWatch {
 }
 
 impl AssignmentWatch {
-    /// Waits for a new assignment. The next heartbeat returns it.
+    /// Waits until the member has a new assignment. The assignment itself is returned by the next
+    /// heartbeat.
     pub async fn changed(&self) {
         self.notify.notified().await;
     }

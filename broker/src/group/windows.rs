@@ -113,7 +113,8 @@ impl WindowStats {
         WindowStats {
             start_offset: progress.offset,
             is_assigned_throughout: progress.is_assigned,
-            // The current lag belongs to the previous window.
+            // The current sample was counted in the previous window, so it is left out of this
+            // window's minimum.
             lag_min: u64::MAX,
             lag_max: progress.lag,
             previous_lag_max,

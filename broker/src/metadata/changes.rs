@@ -54,7 +54,8 @@ impl Changes {
         let all_same = same_defaults && !images.have_peers_changed;
         for topic in after.all_topics() {
             match before.topic_by_id(topic.id) {
-                // Images share unchanged topics.
+                // Images share the allocation of an unchanged topic, so equal pointers mean that
+                // the topic has not changed.
                 Some(previous) if std::ptr::eq(previous, topic) && all_same => {}
                 previous => {
                     let configured = previous.is_some_and(|previous| {
@@ -100,8 +101,9 @@ impl Changes {
         !self.deleted.is_empty() || !self.unseen.is_empty()
     }
 
-    /// Returns the topics created and deleted between the images. Startup finds all of them anyway,
-    /// and a single command cannot do both.
+    /// Returns the topics that were both created and deleted between the two images. The search is
+    /// skipped at startup, which finds all deleted topics anyway, and for consecutive revisions,
+    /// because one command cannot both create and delete a topic.
     fn unseen(&self, images: &ImagePair<'_>) -> Vec<TopicId> {
         let ImagePair {
             before,
@@ -166,7 +168,8 @@ impl Changes {
     }
 }
 
-/// Returns the state of other brokers that leaders receive.
+/// Returns the part of each broker's state that is passed to partition leaders: its id, its epoch
+/// and whether it is fenced.
 fn peers(image: &Image) -> Vec<impl PartialEq> {
     let registered = image.brokers();
     let peer_state = |broker: &Broker| (broker.id, broker.epoch, broker.fenced);

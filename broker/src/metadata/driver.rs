@@ -32,15 +32,15 @@ pub(super) enum Backend {
 /// Everything that a single broker needs to bootstrap a quorum when another broker joins.
 pub(super) struct QuorumBootstrap {
     pub(super) disk: Arc<dyn Disk>,
-    /// This broker's registration. It is proposed again, because below feature level 3 clusters
-    /// store no addresses.
+    /// This broker's registration. It is proposed again at bootstrap, because a cluster below
+    /// feature level 3 has not stored the broker's addresses.
     pub(super) registration: RegisterBroker,
     pub(super) parts: MemberParts,
 }
 
 pub(super) struct Driver {
     pub(super) backend: Backend,
-    /// `None` if there is no route to other brokers.
+    /// `None` if this broker cannot communicate with other brokers, and so cannot form a quorum.
     pub(super) bootstrap: Option<QuorumBootstrap>,
     pub(super) failure: Arc<Failure>,
     pub(super) image: Arc<ArcSwap<Image>>,
@@ -51,7 +51,7 @@ pub(super) struct Driver {
 impl Driver {
     pub(super) fn run(mut self, mut mailbox: UnboundedReceiver<Proposal>, runtime: Option<Handle>) {
         let _guard = PanicGuard(self.failure.clone(), "metadata");
-        // No retry after a failed write or sync.
+        // The loop ends at the first failure, because a failed write or sync is never retried.
         while self.failure.reason().is_none() {
             let first = match (&self.backend, &runtime) {
                 (Backend::Quorum(_), Some(runtime)) => {
@@ -66,7 +66,7 @@ impl Driver {
                     first => first,
                 },
             };
-            // All queued commands form one group, which shares the syncs.
+            // Group commit: all queued commands are written together and share the same syncs.
             let mut group = Vec::new();
             let mut stop = None;
             let rest = std::iter::from_fn(|| mailbox.try_recv().ok())
@@ -91,7 +91,8 @@ impl Driver {
     fn handle_event(&mut self, event: MemberEvent) {
         match (&mut self.backend, event, self.failure.storage.get()) {
             (Backend::Quorum(member), event, _) => member.handle_event(event),
-            // Continuing alone would split the cluster in two.
+            // Other brokers treat this one as a member of their quorum, but it uses the local
+            // backend. Continuing as a single broker would split the cluster in two.
             (Backend::Local(_), MemberEvent::Input(_), Some(storage)) => storage.abort(
                 "other brokers know this broker as a member of their cluster, but its data \
                  directory is from before they joined; replace the broker with an empty data \
@@ -101,7 +102,9 @@ impl Driver {
         }
     }
 
-    /// A broker that lost its disk and restarted with `--form` would serve an empty cluster to the old one's clients.
+    /// Shuts down a single-broker cluster that another cluster regards as its member. This happens
+    /// when a broker loses its disk and restarts with `--form`; it would otherwise serve an empty
+    /// cluster to the original cluster's clients.
     fn stop_if_single_broker(&self, cluster: ClusterId, broker: BrokerId) {
         if let (Backend::Local(_), Some(storage)) = (&self.backend, self.failure.storage.get()) {
             storage.abort(&format!(
@@ -191,8 +194,9 @@ impl Driver {
     }
 }
 
-/// Retries once with the reserve if the disk is full. Freeing a full disk starts with a command,
-/// such as a deletion or a tier head that allows local copies to be dropped.
+/// Runs `write`. If the disk is full, releases the reserved disk space and retries once. Metadata
+/// must stay writable on a full disk, because freeing space itself takes a command, such as a topic
+/// deletion or a tier head commit that allows local copies to be dropped.
 fn with_reserve<T>(
     storage: &OnceLock<Arc<Storage>>,
     mut write: impl FnMut() -> Result<T, MetadataError>,

@@ -6,8 +6,8 @@ use parking_lot::Mutex;
 
 use crate::storage::data_dir::Storage;
 
-/// The first fatal error. It is stored here because the metadata thread starts before the storage,
-/// which stops the broker, is open.
+/// The first fatal error of a metadata thread. Failures normally stop the broker through the
+/// storage, but the metadata thread starts before the storage is open, so the error is kept here.
 #[derive(Default)]
 pub(super) struct Failure {
     pub(super) storage: OnceLock<Arc<Storage>>,
@@ -33,7 +33,8 @@ impl Failure {
     }
 }
 
-/// Stops the broker if the named thread panics. The data directory is intact, so the next start treats it as after a kill.
+/// Stops the broker if the named thread panics. The data directory is intact, so the next start
+/// recovers as if the process had been killed.
 pub(super) struct PanicGuard(pub(super) Arc<Failure>, pub(super) &'static str);
 
 impl Drop for PanicGuard {

@@ -1,9 +1,10 @@
-//! Proposes the in-sync sets that this broker's leaders request.
+//! Proposes the ISR changes that this broker's partition leaders request.
 
 use super::MetadataHandle;
 use crate::storage::replication::InSyncProposals;
 
-/// Proposes queued changes for as long as it is polled. Leaders repeat those that were not decided.
+/// Proposes queued ISR changes until the future is dropped. Failed proposals are not retried here,
+/// because partition leaders request an undecided change again.
 pub async fn run(proposals: &InSyncProposals, metadata: &MetadataHandle) {
     loop {
         let change = proposals.next(metadata.own_id()).await;

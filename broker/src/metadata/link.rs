@@ -15,7 +15,8 @@ use super::{ForwardOutcome, Outgoing, Proposal};
 pub(crate) type StartTransport =
     Box<dyn FnOnce(QuorumLink, mpsc::UnboundedReceiver<Outgoing>) + Send>;
 
-/// Unlike a [`super::MetadataHandle`], it does not keep the metadata thread alive.
+/// The transport's handle to the metadata thread. Unlike a [`super::MetadataHandle`], it does not
+/// keep that thread alive.
 pub(crate) struct QuorumLink {
     pub(crate) own: BrokerId,
     pub(crate) image: Arc<ArcSwap<Image>>,

@@ -14,7 +14,8 @@ use crate::runtime::findings::{Finding, FindingReason, Findings};
 use crate::runtime::limits::LOG_ENDS_RETRY;
 use crate::storage::partition::registry::Registry;
 
-/// Runs for as long as it is polled.
+/// Reports each log end that the metadata is waiting for, until the future is dropped or the
+/// metadata thread stops.
 pub async fn run(metadata: &MetadataHandle, registry: &Registry, findings: &Findings) {
     let own_id = metadata.own_id();
     let mut topology = metadata.watch_topology();
@@ -65,7 +66,8 @@ async fn report(
     let Some(own_id) = image.broker(metadata.own_id()) else {
         return true;
     };
-    // Once the image is reconciled, no former leader writes to these logs.
+    // Wait until the image is reconciled. After that, no local replica still acts as leader, so the
+    // log ends cannot change.
     metadata.reconciled().await;
     let mut ends = Vec::with_capacity(keys.len());
     for &key in keys {

@@ -49,7 +49,8 @@ pub(super) enum MemberEvent {
         command: EncodedCommand,
         reply: oneshot::Sender<Option<Position>>,
     },
-    /// This broker is shutting down. The reply says whether it leads and has a successor.
+    /// This broker is shutting down. The reply says whether it is the quorum's leader and another
+    /// voter can take over.
     Resign { reply: oneshot::Sender<bool> },
     /// The outcome of forwarding a command.
     Forwarded {
@@ -62,10 +63,12 @@ pub(super) struct Member {
     quorum: Quorum,
     parts: MemberParts,
     pending: PendingCommands,
-    /// Reply channels for other brokers' commands. Their tickets count down from `u64::MAX`.
+    /// Reply channels for other brokers' commands. Their tickets count down from `u64::MAX`, so
+    /// that they do not collide with those of local commands, which count up.
     remote_appends: BTreeMap<Ticket, oneshot::Sender<Option<Position>>>,
     inputs: Vec<Input>,
-    /// The last known leader and when it was seen, until its loss is logged.
+    /// The last known leader and the time when it was last seen. Cleared once the loss of the
+    /// quorum has been logged.
     last_leader: Option<(BrokerId, u64)>,
 }
 
@@ -123,7 +126,8 @@ impl Member {
         }
     }
 
-    /// Warns once when a whole session has passed without a leader. A normal election is shorter.
+    /// Logs one warning when the quorum has had no leader for a full session timeout. A normal
+    /// election takes less time than that.
     fn warn_if_lost(&mut self, now_ms: u64, status: &Status) {
         if let Some(leader) = status.leader {
             self.last_leader = Some((leader, now_ms));
@@ -173,8 +177,8 @@ impl Member {
         Ok(())
     }
 
-    /// Replies to this broker's own commands. Call it after publishing the image, so that a caller
-    /// finds the topic it has created.
+    /// Replies to the commands proposed on this broker. Call it after publishing the image, so that
+    /// a caller sees the effect of its command, such as a topic that it has created.
     pub(super) fn send_replies(&mut self) {
         self.pending.send_replies();
     }

@@ -62,12 +62,12 @@ pub struct MetadataHandle {
     producer_ids: Arc<Mutex<Range<i64>>>,
 }
 
-/// The guarantees that this broker's copy of the metadata provides.
+/// The freshness of this broker's copy of the metadata, and whether this broker leads the quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct QuorumLeadership {
-    /// Monotonic time at which the local image contained everything that the quorum had committed,
-    /// and the quorum recognised this process as this broker. [`u64::MAX`] in a single-broker
-    /// cluster, whose metadata no other broker changes.
+    /// A monotonic time T such that every entry committed before T is in the local image, and at
+    /// which the quorum still recognised this process as this broker. [`u64::MAX`] in a
+    /// single-broker cluster, because no other broker can change the metadata.
     pub confirmed_ms: u64,
     /// Whether this broker leads the quorum.
     pub is_quorum_leader: bool,
@@ -86,7 +86,7 @@ enum Proposal {
     Stop { done: oneshot::Sender<()> },
 }
 
-/// The backend that orders commands at startup.
+/// The backend with which the metadata thread starts.
 pub(crate) enum InitialBackend {
     /// A local backend, for a single broker.
     Local(LocalBackend),
@@ -247,8 +247,8 @@ impl MetadataHandle {
         Ok(())
     }
 
-    /// Reports that another cluster's quorum has addressed this broker by its id. A single-broker
-    /// cluster then stops.
+    /// Reports that a broker of another cluster has contacted this process as one of its members.
+    /// If this broker is a single-broker cluster, it shuts down.
     pub(crate) fn claimed_by(&self, cluster: ClusterId) {
         let (by, broker) = (cluster, self.own_id);
         drop(self.proposals.send(Proposal::Claimed { by, broker }));
@@ -268,8 +268,9 @@ impl MetadataHandle {
         self.image.load_full()
     }
 
-    /// Returns how fresh the images from [`MetadataHandle::image`] are from now on. Call this
-    /// before loading the image.
+    /// Returns the freshness of the metadata and whether this broker leads the quorum. Call this
+    /// before [`MetadataHandle::image`]: the freshness only holds for images that are loaded
+    /// afterwards.
     pub fn leadership(&self) -> QuorumLeadership {
         let status = self.quorum.borrow();
         QuorumLeadership {
@@ -288,8 +289,8 @@ impl MetadataHandle {
         self.topology.clone()
     }
 
-    /// Whether this broker is one of the partition's replicas. A removed replica stays open for a
-    /// while, but is stale.
+    /// Whether the metadata lists this broker as a replica of the partition. An open log does not
+    /// imply that: a removed replica stays open for a while, but is stale.
     pub fn holds(&self, key: PartitionKey) -> bool {
         let (image, own_id) = (self.image(), self.own_id);
         image
@@ -337,8 +338,8 @@ impl MetadataHandle {
         Ok(())
     }
 
-    /// Waits until the image has every change committed before this call. Without a quorum, the
-    /// image stays as it is.
+    /// Waits until the image contains every change committed before this call, or until a timeout.
+    /// Returns immediately in a single-broker cluster, or if the quorum has no leader.
     pub async fn catch_up(&self) {
         let image = self.image();
         if image.brokers().count() < 2 || self.quorum.borrow().leader.is_none() {
@@ -354,7 +355,7 @@ impl MetadataHandle {
     pub async fn reconciled(&self) {
         let revision = self.image().revision().0;
         let mut reconciled = self.reconciled.clone();
-        // Fails only if the broker stops.
+        // Fails only if the broker is shutting down.
         drop(reconciled.wait_for(|done| *done >= revision).await);
     }
 

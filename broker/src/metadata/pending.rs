@@ -29,8 +29,8 @@ pub(super) struct PendingCommands {
     commands: BTreeMap<Ticket, PendingCommand>,
     /// Replies held back until the resulting image is published.
     replies: Vec<(Reply, Decision)>,
-    /// Recent decisions. An entry can be applied here before this broker learns that it is its own
-    /// command.
+    /// Results of recently committed entries. A forwarded command can be applied here before the
+    /// leader's response says at which position it was appended; its result is then looked up here.
     decided: VecDeque<(Position, Result<Applied, Rejected>)>,
 }
 
@@ -63,8 +63,9 @@ impl PendingCommands {
             .insert(Ticket(self.next_ticket), pending_command);
     }
 
-    /// Returns the commands to propose next. A command whose caller has cancelled is dropped unless
-    /// it may be in a log: a dead process's registration would displace its successor.
+    /// Returns the commands to propose next. A command whose caller has cancelled is dropped,
+    /// unless it may already be in a log. Proposing it late could do harm: the registration of a
+    /// broker process that has since died would displace the registration of its successor.
     pub(super) fn proposals(&mut self) -> Vec<Input> {
         self.commands.retain(|_, pending_command| {
             pending_command.state != State::Idle || !pending_command.reply.is_closed()
@@ -118,8 +119,8 @@ impl PendingCommands {
         }
     }
 
-    /// Handles a committed entry. Commands that an earlier term appended at or after this index are
-    /// lost, and are proposed again.
+    /// Handles a committed entry. A pending command that was appended in an earlier term, at or
+    /// after this entry's index, can no longer be committed and is proposed again.
     pub(super) fn on_committed(&mut self, at: Position, result: Option<Result<Applied, Rejected>>) {
         let mut own_ticket = None;
         for (&ticket, pending_command) in &mut self.commands {
@@ -141,8 +142,8 @@ impl PendingCommands {
         self.decided.push_front((at, result));
     }
 
-    /// Fails commands that timed out, and those whose decision was skipped when this broker
-    /// installed a whole image.
+    /// Fails commands that timed out, and those whose result is unknown because this broker
+    /// installed a snapshot instead of applying their entry.
     pub(super) fn expire(&mut self, now_ms: u64, applied: u64) {
         let is_expired = |pending_command: &PendingCommand| match pending_command.state {
             State::Appended(at) if at.index <= applied => true,

@@ -115,12 +115,12 @@ impl Reconciler {
     pub(crate) fn reconcile(&mut self, image: Arc<Image>, clean: bool) -> Changes {
         let changes = Changes::diff(&self.image, &image, self.own_id);
         self.image = image;
-        // Before the roles, because the minimum ISR is a setting.
+        // Apply settings before roles, because a new leader needs the current minimum ISR.
         for topic in &changes.configured {
             self.configure(*topic);
         }
-        // Also before the roles: a new leader continues after the tier's end, and tiered records
-        // need not stay on the disk.
+        // Tiered ranges are also sent before roles, because a new leader must continue after the
+        // tier's end offset, and tiered records may no longer be on the local disk.
         changes.tiered.iter().for_each(|key| self.send_tiered(*key));
         changes.roles.iter().for_each(|key| self.send_role(*key));
         self.update_removed(&changes.removed);
@@ -237,7 +237,8 @@ impl Reconciler {
         }
     }
 
-    /// Closes the local ones among these partitions, and waits until their files are released.
+    /// Closes those of the given partitions that are open on this broker, and waits until their
+    /// files are released.
     fn close(&mut self, keys: impl Iterator<Item = PartitionKey>) {
         let local = keys.filter(|&key| {
             if self.unopened.remove(&key) {
@@ -299,7 +300,8 @@ impl Reconciler {
                 retention_ms,
                 retention_bytes,
                 index_interval_bytes: INDEX_INTERVAL_BYTES,
-                // Older followers would evict active producers.
+                // The higher limit requires the feature level, because followers on an older
+                // version keep fewer producers and would evict active ones.
                 producers_max: if self.image.feature_level() >= KAFKA_LEVEL {
                     PRODUCERS_MAX
                 } else {

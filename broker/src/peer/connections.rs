@@ -33,7 +33,8 @@ pub(crate) const CLUSTER_HEADER: &str = "headwater-cluster";
 /// Its calls carry the cluster secret.
 pub type PeerChannel = InterceptedService<Channel, AuthInterceptor>;
 
-/// A kind of traffic. Each has its own connection to a peer, so that a stalled one blocks no other.
+/// A class of traffic between brokers. Each class has its own connection to a peer, so that a stall
+/// in one class does not block the others.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Traffic {
     /// Raft messages, proposals and joins.
@@ -50,8 +51,11 @@ impl Traffic {
     /// Number of connections that one peer opens.
     pub(crate) const KINDS: usize = 4;
 
-    /// Brokers below [`SAFETY_LEVEL`] accept a fixed number of connections, so a large cluster shares one per peer until it
-    /// is upgraded.
+    /// Returns the class whose connection carries this traffic.
+    ///
+    /// Brokers below feature level [`SAFETY_LEVEL`] accept only a fixed number of connections. If
+    /// one connection per class would exceed that number, all traffic to a peer shares the quorum's
+    /// connection until the cluster is upgraded.
     fn in_cluster(self, image: &Image) -> Traffic {
         let fits = || (image.brokers().count() + 1) * Traffic::KINDS <= INTERNAL_CONNECTIONS_MAX;
         if image.feature_level() >= SAFETY_LEVEL || fits() {
@@ -69,8 +73,8 @@ pub struct Peers {
     follower_windows_bytes: u64,
     channels: Mutex<HashMap<(String, Traffic), PeerChannel>>,
     cluster: Arc<OnceLock<ClusterId>>,
-    /// The addresses that brokers have reported themselves. They are newer than the metadata, which
-    /// some brokers do not have yet.
+    /// The addresses that brokers sent in their own quorum messages. They take precedence over the
+    /// metadata, which may be stale or, on a new broker, still empty.
     reported: Mutex<HashMap<BrokerId, ReportedAddress>>,
 }
 
@@ -129,12 +133,13 @@ impl Peers {
         self.connect(address, traffic, window_bytes)
     }
 
-    /// This broker's cluster; `None` until it has formed or joined one.
+    /// Returns this broker's cluster id, or `None` until it has formed or joined a cluster.
     pub(crate) fn cluster(&self) -> Option<ClusterId> {
         self.cluster.get().copied()
     }
 
-    /// Adds the id to all later requests. A data directory never changes its cluster.
+    /// Sets the cluster id that all later requests carry. Only the first call has an effect,
+    /// because a data directory never changes its cluster.
     pub(crate) fn set_cluster(&self, cluster: ClusterId) {
         self.cluster.get_or_init(|| cluster);
     }
@@ -207,8 +212,10 @@ impl Peers {
     }
 }
 
-/// One leader's part of `total_bytes`. A window is fixed when its connection opens, so a cluster that is still forming counts
-/// as three brokers.
+/// Returns the HTTP/2 receive window for one leader: an equal share of `total_bytes`.
+///
+/// A window cannot change after its connection opens. At least three brokers are therefore assumed,
+/// so that a cluster that is still forming does not give the whole budget to its first connection.
 fn follower_window_bytes(total_bytes: u64, brokers: usize) -> u32 {
     let leaders = brokers.max(3) as u64 - 1;
     u32::try_from(total_bytes / leaders)

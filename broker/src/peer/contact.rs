@@ -22,7 +22,8 @@ use crate::storage::session::Session;
 const ISOLATED: &str = "this broker cannot reach the quorum, which may be working without it; \
                         check the network between the brokers";
 
-/// This broker's contact with the metadata quorum.
+/// Whether this broker can reach the metadata quorum and, if not, whether the rest of the cluster
+/// can.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Contact {
     /// The broker is in contact with the quorum, or lost contact only a moment ago.
@@ -44,7 +45,8 @@ enum Probe {
     Silent,
 }
 
-/// A single broker is its own quorum.
+/// Whether this broker has an unexpired session and knows the quorum's leader. Always true for a
+/// single broker, which is its own quorum.
 pub(crate) fn in_quorum(metadata: &MetadataHandle, session: &Session, clock: &Clock) -> bool {
     let is_alone = metadata.image().brokers().count() < 2;
     let has_session = !session.is_expired(clock.now().monotonic_ms);
@@ -59,13 +61,15 @@ pub(crate) struct MonitorParts {
     pub(crate) contact: watch::Sender<Contact>,
 }
 
-/// Keeps the quorum contact and the readiness state up to date. Never returns.
+/// Periodically checks the connection to the quorum, and publishes the result and the broker's
+/// readiness. Never returns.
 pub(crate) async fn monitor(parts: MonitorParts, readiness: watch::Sender<Readiness>) {
     let mut previous = Contact::Connected;
     loop {
         sleep(CONTACT_POLL_INTERVAL).await;
         let observed = observe(&parts).await;
-        // A loss counts once it is seen twice in a row: brokers learn of a new quorum leader at different times.
+        // Report a lost quorum only after two consecutive observations. Brokers learn of a new
+        // quorum leader at different times, so a single observation may be a false alarm.
         let repeated = std::mem::replace(&mut previous, observed) == observed;
         if !repeated && observed != Contact::Connected {
             continue;
@@ -74,7 +78,8 @@ pub(crate) async fn monitor(parts: MonitorParts, readiness: watch::Sender<Readin
         if parts.contact.send_if_modified(update) {
             tracing::info!(contact = ?observed, "contact with the quorum has changed");
         }
-        // Other reasons to be unready take precedence.
+        // Switch only between "ready" and "isolated", so that any other reason for being unready is
+        // preserved.
         let isolated = Readiness::NotReady(ISOLATED.to_owned());
         let (from, to) = match observed {
             Contact::Isolated => (Readiness::Ready, isolated),

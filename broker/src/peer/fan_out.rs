@@ -1,7 +1,7 @@
 //! Sends one request to several brokers concurrently, for cluster-wide reports.
 //!
-//! Peers see the broker principal, which is direct, so they report only on themselves and do not
-//! fan out again.
+//! The requests are authenticated as a broker, and a broker counts as a client that connects to
+//! each broker directly. Each peer therefore reports only on itself and does not fan out again.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ pub(crate) struct Responses<T> {
 #[derive(Clone, Copy)]
 pub(crate) struct RemoteBrokers<'a> {
     pub(crate) metadata: &'a MetadataHandle,
-    /// `None` without an internal listener.
+    /// `None` if this broker has no internal listener.
     pub(crate) forwarding: Option<&'a Forwarding>,
 }
 

@@ -26,8 +26,8 @@ impl FindingService for FindingServer {
 }
 
 impl RemoteBrokers<'_> {
-    /// Resolves `TIER_OBJECT_LOST` for these partitions on all brokers. A broker that does not
-    /// respond keeps it until the next verification.
+    /// Clears the `TIER_OBJECT_LOST` finding for these partitions on all brokers. A broker that
+    /// does not respond keeps the finding until the next verification.
     pub(crate) async fn resolve_on_all_brokers(self, findings: &Findings, partitions: &[String]) {
         if partitions.is_empty() {
             return;

@@ -1,7 +1,8 @@
 //! All traffic between brokers: connections, clients, services and their wire formats.
 //!
-//! This module is layered below the facade, which calls its clients. Services that need the serving broker reach it through
-//! `ForwardHandler` and `LocalReplicas`. `protocol/grpc/internal.rs` mounts them on the internal listener.
+//! This module is layered below the facade, which calls its clients. A service cannot import the
+//! facade, so it calls the local broker through the traits `ForwardHandler` and `LocalReplicas`.
+//! `protocol/grpc/internal.rs` mounts the services on the internal listener.
 
 mod connections;
 pub mod contact;

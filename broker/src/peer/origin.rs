@@ -46,10 +46,12 @@ impl Origin {
             .unwrap_or(Origin::UnidentifiedBroker)
     }
 
-    /// Accepts a missing id only while the cluster may still have brokers that send none.
+    /// Rejects a request from a broker of another cluster. A request without a cluster id is
+    /// accepted only below feature level `SAFETY_LEVEL`, where the cluster may still have brokers
+    /// that send none.
     pub(crate) fn check(self, own_cluster: ClusterId, image: &Image) -> Result<(), Status> {
-        // The feature level of an empty image says nothing about the cluster that this broker is
-        // joining.
+        // A broker that is still joining has an empty image, whose feature level is not that of the
+        // cluster.
         let is_id_required = image.cluster().is_some() && image.feature_level() >= SAFETY_LEVEL;
         let message = match self {
             Origin::Broker(other) if other != own_cluster => {

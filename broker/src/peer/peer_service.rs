@@ -20,7 +20,8 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    /// Fails until this broker has the metadata of the caller's cluster.
+    /// Returns the metadata handle. Fails if this broker has no metadata yet, or belongs to a
+    /// cluster other than `cluster_id`.
     fn metadata(&self, cluster_id: &str) -> Result<MetadataHandle, Status> {
         let starting = || rejected(Reason::NotServing, "this broker has no metadata yet");
         let metadata = self.metadata.borrow().clone().ok_or_else(starting)?;

@@ -18,7 +18,7 @@ use crate::peer::Peers;
 use crate::peer::rpc::status::{rejected, status};
 use crate::runtime::limits::FOREIGN_WARNING_INTERVAL;
 
-/// Serves other brokers as soon as this one has metadata.
+/// The server for `QuorumService`. It rejects requests until this broker has metadata.
 pub(crate) struct Quorum {
     pub(crate) metadata: watch::Receiver<Option<MetadataHandle>>,
     pub(crate) peers: Arc<Peers>,
@@ -49,7 +49,9 @@ impl Quorum {
         }
         let cluster = match origin {
             Origin::Broker(cluster) => cluster,
-            // The feature level cannot decide this: a broker that is starting has an old image, or none.
+            // The request carries no cluster id, so query the sender for it. The local feature
+            // level cannot show whether a missing id is acceptable, because a starting broker has
+            // an old image, or none.
             Origin::UnidentifiedBroker | Origin::Operator => {
                 let identity = self.peers.identify(address).await;
                 let message = format!("address: {address} does not report a cluster id");
@@ -82,8 +84,8 @@ impl QuorumService for Quorum {
         request: Request<v1::JoinRequest>,
     ) -> Result<Response<v1::JoinResponse>, Status> {
         let (metadata, cluster) = self.metadata()?;
-        // A new broker has no cluster id yet. A version that never sends one is rejected as too old
-        // when it registers.
+        // Check the cluster id only if there is one, because a new broker has none yet. Brokers too
+        // old to send an id are rejected later, by the version check of their registration.
         if let origin @ Origin::Broker(_) = Origin::of(&request) {
             origin.check(cluster, &metadata.image())?;
         }
@@ -92,7 +94,7 @@ impl QuorumService for Quorum {
         let Command::RegisterBroker(register) = command.map_err(malformed)? else {
             return Err(rejected(
                 Reason::InvalidField,
-                "command: it is not a registration",
+                "command: expected a broker registration",
             ));
         };
         let registered = metadata.propose(register).await;
@@ -110,7 +112,9 @@ impl QuorumService for Quorum {
         let (metadata, cluster) = self.metadata()?;
         let origin = Origin::of(&request);
         if origin == Origin::UnidentifiedBroker && metadata.quorum().fresh_as_of_ms.is_none() {
-            // The image may still have an old feature level. The sender retries.
+            // This broker has not caught up with the quorum, so its feature level may be too old to
+            // decide whether a cluster id is required. Report the command as not appended, so that
+            // the sender retries.
             return Ok(Response::new(v1::ProposeResponse { position: None }));
         }
         origin.check(cluster, &metadata.image())?;

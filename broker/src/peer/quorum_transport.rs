@@ -19,7 +19,8 @@ use crate::metadata::{ForwardOutcome, Outgoing, QuorumLink, StartTransport};
 use crate::peer::Peers;
 use crate::runtime::limits::{QUORUM_MESSAGES_WAITING_MAX, QUORUM_PROPOSE_TIMEOUT, QUORUM_REDIAL};
 
-/// `address` is this broker's internal listener, as `host:port`.
+/// Returns a callback that spawns the quorum's transport task. `address` is this broker's internal
+/// listener, as `host:port`.
 pub(crate) fn starter(peers: Arc<Peers>, address: String) -> StartTransport {
     Box::new(|link, parcels| {
         let transport = Transport {

@@ -107,7 +107,8 @@ impl Recovery {
             .any(|(_, partition)| partition.tier.is_some())
     }
 
-    /// Adopts uploads that this broker's metadata lacks. Garbage collection would otherwise delete them.
+    /// Advances the tier heads to include uploads that this broker's metadata does not record.
+    /// Garbage collection would otherwise delete those objects.
     pub async fn read_tier(&mut self, url: &str, credentials: Option<&Path>) -> anyhow::Result<()> {
         let (options, metrics) = (StoreOptions::default(), StoreMetrics::default());
         let store = store::open(url, credentials, &self.dir, &options, &metrics)?;
@@ -165,7 +166,8 @@ impl Recovery {
         }
     }
 
-    /// Copies the old metadata, then replaces it. After a crash, run the recovery again.
+    /// Backs up the old metadata, then replaces it. If this is interrupted by a crash, the recovery
+    /// must be run again.
     pub fn apply(self) -> anyhow::Result<()> {
         let backup = self.plan().backup_dir;
         let image = self.survivor.image.clone().recovered(self.own_id)?;
@@ -201,8 +203,8 @@ fn commands(image: &Image) -> (Vec<String>, Vec<String>) {
     (writes, replicas)
 }
 
-/// Backs up the metadata directory. A complete backup from an interrupted run is kept, because its
-/// vote file is still the original.
+/// Backs up the metadata directory. A complete backup from an interrupted run is not overwritten,
+/// because that run may already have changed the vote file, and the backup has the original.
 fn back_up(dir: &Path, backup: &Path) -> std::io::Result<()> {
     if !backup.exists() {
         let partial = dir.join("metadata.partial");

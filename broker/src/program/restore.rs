@@ -1,7 +1,10 @@
 //! Restores a new broker from a bucket alone: topics, settings, tiered records and producer state.
 //!
-//! The new cluster has its own UUID and writes only under that prefix. The exception is a fence or
-//! a hold on the old cluster's objects, which the new cluster's first manifests reference.
+//! The new cluster has its own UUID and writes only under that prefix. Its first manifests
+//! reference the old cluster's objects, so it protects them with one write under the old prefix: a
+//! fence, which makes the old cluster stop uploading and deleting, or a hold, which only stops
+//! deletions.
+//!
 //! `docs/format/tier.md` ("Rebuilding a cluster") defines which objects are used, and
 //! `docs/format/metadata.md` the order in which the directory is filled. Until the last step, a
 //! marker file flags the directory as unfinished: no broker starts on it, and running the same
@@ -113,7 +116,7 @@ pub struct TestHooks {
 pub enum Step {
     /// Write the fence, if the old cluster's objects are adopted.
     Fence,
-    /// Write the hold, if they are not adopted.
+    /// Write the hold, if the old cluster's objects are not adopted.
     Hold,
     /// Write the new cluster's first manifests.
     Manifests,
@@ -253,7 +256,8 @@ impl Restore {
             self.hold_and_scan(depth).await?
         };
         let (directory, scan) = (protected.directory, protected.scan);
-        // If anything was damaged since the adoption check, do not adopt: an operator must decide.
+        // A manifest or page may have become unreadable since the adoption check. In that case the
+        // objects are not adopted, and an operator must decide what to do.
         let adopted = adopt && scan.first_unreadable().is_none();
         let report = self.report(&scan, adopted, &protected.holds);
         self.stop_if_requested(Step::Manifests)?;

@@ -38,7 +38,8 @@ pub fn start(settings: Settings) -> BoxFuture<'static, anyhow::Result<Running>> 
 }
 
 /// Like [`start`], with a custom authoriser.
-// Boxed, or the whole startup future would be compiled again in each program that calls it.
+// The future is boxed so that it is compiled once here, instead of again in each program that calls
+// this function.
 pub fn start_with_authorizer(
     settings: Settings,
     authorizer: Box<dyn Authorizer>,

@@ -69,7 +69,8 @@ pub(crate) async fn serve(
     drop(timeout(STOP_GRACE, finished).await);
 }
 
-/// Serves one request within a deadline, so that idle connections cannot use up the limit.
+/// Serves one request within a deadline, so that idle connections cannot exhaust the connection
+/// limit.
 async fn serve_connection(connection: Connection, app: Router, lifetime: Duration) {
     let served = http1::Builder::new()
         .keep_alive(false)

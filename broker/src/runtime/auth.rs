@@ -9,8 +9,8 @@ use headwater_core::names::{ProducerName, TopicName};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Principal {
     name: &'static str,
-    /// Whether the client connects to other brokers itself. It is redirected to them, and its
-    /// requests are never forwarded.
+    /// Whether the client connects to each broker directly. If so, a request for another broker's
+    /// partition or group is rejected with that broker's address instead of being forwarded.
     is_direct: bool,
 }
 
@@ -38,7 +38,8 @@ impl Principal {
         }
     }
 
-    /// Returns this principal with the given direct-routing flag.
+    /// Returns this principal, marked as connecting to each broker directly (`true`) or as proxied
+    /// through this one (`false`).
     pub fn with_direct(self, is_direct: bool) -> Principal {
         Principal { is_direct, ..self }
     }

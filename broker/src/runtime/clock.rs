@@ -1,4 +1,5 @@
-//! System clocks. Only drivers read them; all other code takes [`Now`] as an argument.
+//! System clocks. Only the async drivers read them. The state machines take the time as a [`Now`]
+//! argument, which keeps them deterministic.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -16,8 +17,8 @@ const MONOTONIC: ClockId = ClockId::Boottime;
 #[cfg(not(target_os = "linux"))]
 const MONOTONIC: ClockId = ClockId::Monotonic;
 
-/// The monotonic and wall clocks, and whether the wall clock can be trusted for retention. Clones
-/// share that state.
+/// Reads the monotonic and wall clocks, and tracks whether the wall clock can be trusted for
+/// retention. All clones share the same anomaly state.
 #[derive(Clone, Debug)]
 pub struct Clock {
     /// Start time on the monotonic clock.
@@ -25,8 +26,8 @@ pub struct Clock {
     detector: Arc<Mutex<AnomalyDetector>>,
 }
 
-/// The reason why time-based retention is paused for an hour, which lets an operator check the wall
-/// clock.
+/// A sign that the wall clock may be wrong. Time-based retention is then paused for an hour, so
+/// that an operator can check the clock before records are deleted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClockAnomaly {
     /// The data directory was unused for more than a day.

@@ -173,7 +173,8 @@ pub enum BrokerError {
     /// The group coordinator rejected the request.
     #[error(transparent)]
     Group(Box<group::Rejection>),
-    /// The client has sent more than its credit.
+    /// The client has more unacknowledged bytes on a produce stream than its flow control credit
+    /// allows.
     #[error("{unacked} bytes are unacknowledged on this stream, the credit is {credit}")]
     CreditExceeded {
         /// Bytes in flight.

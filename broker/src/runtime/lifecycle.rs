@@ -35,7 +35,7 @@ pub(crate) struct LifecycleHandle {
     pub(crate) storage: StorageId,
     /// Whether the directory contained only that UUID when it was opened.
     pub(crate) disk_empty: bool,
-    /// Watched by callers that wait for a phase.
+    /// The broker's current status. Callers can watch it to wait for a phase.
     pub(crate) status: watch::Receiver<BrokerStatus>,
     /// Accepts the request to form or join a cluster; the first one wins. The receiver is dropped
     /// once the broker belongs to a cluster.

@@ -20,14 +20,17 @@ pub const MIB: u64 = 1 << 20;
 pub const GIB: u64 = 1 << 30;
 pub const TIB: u64 = 1 << 40;
 
-/// Default low water mark: several times what a broker can write between two disk checks.
+/// Default low water mark: the free disk space below which produce requests are rejected. It is
+/// several times what a broker can write between two disk checks.
 pub const LOW_WATER_BYTES_MAX: u64 = 256 * MIB;
 
-/// Default space reserved for metadata and deletions: several times what they write.
+/// Default disk space reserved for metadata changes and deletions, so that they still work on a
+/// full disk. It is several times what they write.
 pub const RESERVE_BYTES_MAX: u64 = 64 * MIB;
 
-/// Both defaults are capped at the disk size divided by this, so that most of the smallest volume
-/// of a Kubernetes `Cluster`, 1 GiB, is usable.
+/// The default low water mark and the default reserve are each capped at the disk size divided by
+/// this. Most of a 1 GiB volume, the smallest that a Kubernetes `Cluster` allows, thus remains
+/// usable.
 pub const DISK_GUARD_DIVISOR: u64 = 8;
 
 /// Maximum request size: the largest batch plus its enclosing fields.
@@ -53,8 +56,9 @@ pub const COORDINATOR_READ_BYTES: usize = 4 << 20;
 pub const GROUP_SAMPLE_INTERVAL: Duration = Duration::from_secs(15);
 /// Timeout for backing up committed offsets to the tier.
 pub const GROUP_BACKUP_TIMEOUT: Duration = Duration::from_secs(10);
-/// Once the disk is full, group records may use the reserve divided by this. Active consumers'
-/// offsets are worth the space; the rest is kept for operations that free space.
+/// Once the disk is full, group records may use the disk reserve divided by this, so that active
+/// consumers can still commit offsets. The rest of the reserve is kept for operations that free
+/// space.
 pub const GROUPS_RESERVE_DIVISOR: u64 = 4;
 
 /// Minimum time between a coordinator's warnings about the groups' memory limit.
@@ -65,8 +69,8 @@ pub const GROUP_SAMPLE_PAGE_SIZE: usize = 500;
 /// Local size above which a topic with `cleanup_policy: compact` raises a finding.
 pub const COMPACT_BYTES_TOLERATED: u64 = 10 * GIB;
 
-/// Maximum number of group and topic pairs in the metrics. Each one is a cost for dashboards and
-/// their storage.
+/// Maximum number of group and topic pairs in the metrics. Each pair adds time series that the
+/// monitoring system must store.
 pub const GROUP_SERIES_MAX: usize = 10_000;
 /// Length of the window over which groups are observed before they are evaluated.
 pub const GROUP_WINDOW: Duration = Duration::from_secs(300);
@@ -78,8 +82,8 @@ pub const GROUP_FINDINGS_MAX: usize = 100;
 /// HTTP/2 window of one stream on the internal listener. A stalled stream holds this much of its
 /// connection's window.
 pub const INTERNAL_STREAM_WINDOW_BYTES: u32 = 1 << 20;
-/// Connection limit of the internal listener for the operator and joining brokers. Each registered
-/// broker raises it.
+/// Base connection limit of the internal listener, which covers the operator and joining brokers.
+/// The limit grows with each registered broker.
 pub const INTERNAL_CONNECTIONS_MAX: usize = 256;
 /// Connections to the HTTP port. Separate from `limits.connections_max`, so that clients cannot crowd out probes.
 pub const HTTP_CONNECTIONS_MAX: usize = 128;
@@ -97,9 +101,9 @@ pub const REQUEST_PARTITIONS_MAX: usize = 10_000;
 /// until the stream ends.
 pub const STREAM_PARTITIONS_MAX: usize = 20_000;
 
-/// Maximum unacknowledged batches of one produce stream; beyond it the broker stops reading. Ten
-/// thousand partitions with one batch each run at full speed, and a client that never reads its
-/// acks holds only a few MiB.
+/// Maximum number of unacknowledged batches on one produce stream; beyond it the broker stops
+/// reading. The value is high enough for ten thousand partitions with one batch in flight each, and
+/// low enough that a client that never reads its acks holds only a few MiB.
 pub const STREAM_BATCHES_UNACKED_MAX: usize = 16_384;
 
 /// Maximum number of acks in one message.
@@ -115,18 +119,19 @@ pub const LIST_PAGE_SIZE_MAX: usize = 500;
 /// size, so that a highly compressed batch cannot exhaust the memory.
 pub const DECODED_BYTES_MAX: usize = MESSAGE_BYTES_MAX as usize;
 
-/// Maximum number of batches decoded concurrently for responses. Each takes its decoded size again
-/// plus up to 28 MiB for its codec, outside the response budget. Encoding a response takes longer
-/// than decoding its batches.
+/// Maximum number of batches decoded concurrently for responses. Each decode needs extra memory
+/// outside the response budget: its decoded size once more, plus up to 28 MiB for the codec. A low
+/// limit costs little, because encoding a response takes longer than decoding its batches.
 pub const CONCURRENT_DECODES_MAX: usize = 2;
 
-/// Maximum decompressed size of a produced batch that is validated on the async runtime, in about a
-/// millisecond at most.
+/// Maximum decompressed size of a produced batch that is validated directly on an async worker
+/// thread. Validating this much takes at most about a millisecond.
 pub const VALIDATE_INLINE_BYTES_MAX: usize = 256 << 10;
 /// Expected compression ratio. A batch that would exceed [`VALIDATE_INLINE_BYTES_MAX`] at this
 /// ratio goes straight to a blocking thread.
 pub const VALIDATE_INLINE_RATIO: usize = 8;
-/// Validated bytes per unit of a task's budget. Tokio grants 128 units, so a task yields after 1 MiB.
+/// Number of validated bytes that consume one unit of Tokio's cooperative scheduling budget. A task
+/// has 128 units, so it yields after 1 MiB.
 pub const VALIDATE_BUDGET_BYTES: usize = 8 << 10;
 /// Maximum decompressed size of a produced batch that is validated in one buffer. Larger batches
 /// are streamed, one at a time.
@@ -138,8 +143,9 @@ pub const VALIDATIONS_MAX: usize = 4;
 /// largest is 128 MiB.
 pub const VALIDATE_WINDOW_DIVISOR: u64 = 4;
 
-/// Maximum time that a reader may hold the overdraft slot of the response budget while another
-/// waits for it. A healthy reader consumes the largest response in a second.
+/// Maximum time that a reader may hold the overdraft slot while another waits for it. The slot
+/// allows one response at a time to exceed the response budget. A healthy reader consumes the
+/// largest response in a second.
 pub const OVERDRAFT_HOLD_MAX: Duration = Duration::from_secs(10);
 
 /// Maximum number of plain records and headers in one message, in either direction. Each takes a
@@ -184,10 +190,11 @@ pub const REPLICATION_PARTITIONS_PER_RESPONSE: usize = 1_024;
 /// Maximum size of a replication response: the largest batch after other batches, plus the
 /// per-partition fields.
 pub const REPLICATION_RESPONSE_BYTES_MAX: usize = REQUEST_BYTES_MAX + 2 * REPLICATION_BYTES;
-/// Maximum number of responses from one leader that the replicas have not yet processed. One is
-/// read while the other is written.
+/// Maximum number of responses from one leader that the replicas have not yet processed. Two allow
+/// the next response to be received while the previous one is written to disk.
 pub const REPLICATION_RESPONSES_IN_FLIGHT: usize = 2;
-/// A fetch response that takes longer to arrive releases its memory to other leaders' responses.
+/// If receiving a fetch response takes longer than this, its memory reservation is released, so
+/// that a slow leader does not block the responses of other leaders.
 pub const REPLICATION_RECEIVE_STALL: Duration = Duration::from_millis(250);
 /// The smallest HTTP/2 window for fetch responses, which allows 128 MiB/s at a round trip of 1 ms.
 pub const REPLICATION_WINDOW_BYTES_MIN: u32 = 128 << 10;
@@ -197,8 +204,8 @@ pub const REPLICATION_FETCHES_PER_MESSAGE: usize = 4_096;
 pub const REPLICATION_REQUEST_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of replication requests queued while the follower does not read its responses.
 pub const REPLICATION_REQUESTS_WAITING_MAX: usize = 64;
-/// Maximum delay before followers are notified of a new high watermark or log start when no records
-/// carry it.
+/// Maximum delay before followers are notified of a new high watermark or log start offset, if no
+/// response with records delivers the update sooner.
 pub const REPLICATION_HIGH_WATERMARK_DELAY: Duration = Duration::from_millis(500);
 /// Delay before a follower refetches a response that it could not append because its disk was full.
 pub const REPLICATION_REFETCH_DELAY: Duration = Duration::from_secs(1);
@@ -210,7 +217,8 @@ pub const REPLICATION_BACKOFF_MAX: Duration = Duration::from_secs(1);
 /// Maximum size of a response to a forwarded request, sized for a group's members with their
 /// metadata.
 pub const FORWARD_RESPONSE_BYTES_MAX: usize = 64 << 20;
-/// Fits a classic group's 6 MiB of assignments even in the legacy JSON encoding, which needs up to four bytes for one.
+/// Maximum size of a forwarded group request. It fits a classic group's 6 MiB of assignments even
+/// in the legacy JSON encoding, which needs up to four characters per byte.
 pub const FORWARD_GROUP_REQUEST_BYTES_MAX: usize = 32 << 20;
 /// Time that a stream waits for a partition's next leader before it reports an error. An election
 /// takes a few seconds.
@@ -227,29 +235,32 @@ pub const SHARD_MESSAGES_PER_STEP_MAX: usize = 1_024;
 /// Time that an idle shard sleeps.
 pub const SHARD_TICK: Duration = Duration::from_millis(100);
 
-/// Interval at which a leader checks lagging followers and repeats its undecided metadata requests.
+/// Interval at which a leader checks for lagging followers, and resends the metadata proposals that
+/// have had no result yet.
 pub const SHARD_TICK_FOLLOWERS: Duration = Duration::from_secs(1);
 
 /// Interval at which a shard checks its partitions while the disk is full, so that uploaded
 /// segments are freed soon.
 pub const SHARD_TICK_FULL: Duration = Duration::from_secs(1);
 
-/// Maximum concurrent tier reads, over all fetches. Each holds its share of a budgeted response, or
-/// one batch if that is larger, and temporarily as much again for the chunks it is assembled from,
-/// whatever size was requested. Enough for hundreds of MiB per second from a store with 50 ms
-/// latency.
+/// Maximum number of concurrent tier reads, over all fetches. This is enough for hundreds of MiB
+/// per second from a store with 50 ms latency.
+///
+/// Each read holds its share of the response budget, or one batch if that is larger. It temporarily
+/// needs the same amount again for the chunks from which the result is assembled, whatever size was
+/// requested.
 pub const TIER_READS_MAX: usize = 16;
 
 /// Maximum concurrent read-aheads. More would only evict each other from the cache.
 pub const TIER_READ_AHEADS_MAX: usize = 4;
 
-/// Timeout of a tier read, after which the reader gets a retryable error. Far below the shortest
-/// grace period (`headwater_tier::limits::GRACE_MS_MIN`), during which the objects being read are
-/// kept.
+/// Timeout of a tier read, after which the reader gets a retryable error. It is far below the
+/// shortest garbage collection grace period (`headwater_tier::limits::GRACE_MS_MIN`), so no object
+/// is deleted while it is being read.
 pub const TIER_READ_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Tier reads share the response budget divided by this, so that the rest stays available while
-/// they wait for the store.
+/// Tier reads may use at most the response budget divided by this, so that the rest stays available
+/// for other reads while they wait for the store.
 pub const COLD_BUDGET_DIVISOR: u64 = 4;
 
 /// Timeout at startup for checking that the object store is usable as a tier.
@@ -301,30 +312,33 @@ pub const TIER_FAILING_TOLERATED: Duration = Duration::from_secs(30);
 /// Age of the upload backlog after which a finding is raised.
 pub const TIER_BACKLOG_TOLERATED: Duration = Duration::from_secs(15 * 60);
 
-/// Sync marks that no later sync round includes are synced after this delay.
+/// Delay after which pending sync marks are synced on their own, if no later sync round has
+/// included them.
 pub const SYNC_MARKS_IDLE: Duration = Duration::from_millis(50);
 
-/// Each of a shard journal's two blocks takes the disk size divided by this and by the number of
-/// shards, within the bounds below. For each full block, the segments it covers are synced once
-/// more, so larger blocks mean fewer syncs.
+/// Determines the size of a journal block: the disk size divided by this and by the number of
+/// shards, clamped to the two bounds below. Each shard's journal has two blocks. Whenever a block
+/// fills up, the segments that it covers must be synced, so larger blocks mean fewer syncs.
 pub const JOURNAL_DISK_DIVISOR: u64 = 128;
 /// See [`JOURNAL_DISK_DIVISOR`].
 pub const JOURNAL_BLOCK_BYTES_MIN: u64 = 1 << 20;
 /// See [`JOURNAL_DISK_DIVISOR`].
 pub const JOURNAL_BLOCK_BYTES_MAX: u64 = 64 << 20;
 
-/// Upper bound on the segments that wait for a checkpoint of a shard's journal, whose descriptors
-/// stay open. A checkpoint starts at half the limit.
+/// Upper bound for the limit on segment files that a shard's journal keeps open until its next
+/// checkpoint. The limit itself is derived from the process's file descriptor limit. A checkpoint
+/// starts at half the limit.
 pub const JOURNAL_FILES_MAX: usize = 8192;
-/// Lower bound of that limit; see [`JOURNAL_FILES_MAX`].
+/// Lower bound for the limit on a journal's open segment files; see [`JOURNAL_FILES_MAX`].
 pub const JOURNAL_FILES_MIN: usize = 64;
 
-/// Maximum number of partitions with data that one fetch reads from memory on its own thread. At
-/// most 2 MiB are scanned.
+/// Maximum number of partitions with data that one fetch reads from memory without moving to a
+/// blocking thread. At most 2 MiB are scanned.
 pub const READ_NOW_PARTITIONS_MAX: usize = 8;
 
 /// Size of the cache of recent reads at the ends of partitions, counted in the process's baseline
-/// memory. Waiting readers arrive within milliseconds, so a small cache is enough.
+/// memory. All readers that wait for a new batch read it within milliseconds of each other, so a
+/// small cache is enough.
 pub const TAIL_CACHE_BYTES: u64 = 4 * MIB;
 
 /// Number of segments that a journal checkpoint syncs sequentially before it uses another thread.
@@ -352,7 +366,8 @@ pub const CLOCK_JUMP_MAX: Duration = Duration::from_secs(600);
 /// A single broker that was down for longer than this does not trust its wall clock immediately.
 pub const CLOCK_DOWNTIME_MAX: Duration = Duration::from_secs(24 * 3600);
 
-/// Pause of time-based retention after either anomaly, so that an operator can check the clock.
+/// Time for which time-based retention is paused after a clock jump or a long downtime, so that an
+/// operator can check the clock.
 pub const CLOCK_ANOMALY_PAUSE: Duration = Duration::from_secs(3600);
 
 /// Maximum size of a Kafka produce request, which holds batches for many partitions. Clients send
@@ -373,8 +388,8 @@ pub const KAFKA_IDLE_MAX: Duration = Duration::from_secs(600);
 /// Maximum concurrent offset lookups for one Kafka request. Each may wait for the tier.
 pub const KAFKA_CONCURRENT_LOOKUPS_MAX: usize = 256;
 
-/// Timeout for receiving the rest of a request once it holds memory that others need. Clients time
-/// out after as long.
+/// Timeout for receiving the rest of a Kafka request, during which its reserved memory is
+/// unavailable to other requests. It equals the clients' default request timeout.
 pub const KAFKA_STALL_MAX: Duration = Duration::from_secs(30);
 
 /// Maximum number of responses queued on a Kafka connection. Beyond it the broker stops reading
@@ -395,10 +410,11 @@ pub const HTTP2_CONNECTION_WINDOW_BYTES: u32 = 64 << 20;
 /// Maximum HTTP/2 frame size for clients, so that a batch of ordinary size fits in one frame.
 pub const HTTP2_FRAME_BYTES: u32 = 1 << 20;
 
-/// Maximum size of a quorum message: a whole image, for a broker that lags far behind.
+/// Maximum size of a quorum message. The largest is a snapshot of the metadata image, sent to a
+/// broker that lags far behind.
 pub const QUORUM_REQUEST_BYTES_MAX: usize = IMAGE_BYTES_MAX + (1 << 20);
 
-/// Time that a stopping broker waits for its leaderships to be transferred.
+/// Time that a stopping broker waits for the leadership of its partitions to be transferred.
 pub const LEADERSHIP_TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Time for a stopping broker to transfer the quorum's leadership. An election would take no longer.
@@ -416,7 +432,8 @@ pub const JOIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// Backoff before a joining broker retries.
 pub const JOIN_RETRY: Duration = Duration::from_secs(1);
 
-/// Interval between checks whether a fenced broker has recovered the quorum without this one.
+/// Interval at which a broker queries the fenced brokers whether one of them has retired it with
+/// `headwater quorum recover`.
 pub const RETIREMENT_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Timeout of one retirement check.
@@ -427,8 +444,9 @@ pub const QUORUM_TICK: Duration = Duration::from_millis(50);
 
 /// Time that a command waits for a quorum: several times the duration of an election.
 pub const QUORUM_WAIT: Duration = Duration::from_secs(10);
-/// Time that an admin request waits for the newest metadata before it uses this broker's. One round
-/// trip takes milliseconds.
+/// Maximum time that an admin request waits for this broker to catch up with the quorum, after
+/// which it uses the local metadata. Catching up normally takes one round trip of a few
+/// milliseconds.
 pub const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
 /// Timeout for retrying a change that keeps conflicting with other changes of the same topic. Below
 /// the 30 s that Kafka clients wait.
@@ -448,7 +466,8 @@ pub const QUORUM_PROPOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time for another broker to report its cluster and id, which it has in memory. Includes [`PEER_CONNECT_TIMEOUT`].
 pub const PEER_IDENTIFY_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Minimum time between warnings about brokers of another cluster, which redial every [`QUORUM_REDIAL`].
+/// Minimum time between warnings about brokers of another cluster, which reconnect every
+/// [`QUORUM_REDIAL`].
 pub const FOREIGN_WARNING_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Backoff before reconnecting to an unreachable broker.
@@ -458,7 +477,8 @@ pub const QUORUM_REDIAL: Duration = Duration::from_millis(100);
 /// them.
 pub const QUORUM_MESSAGES_WAITING_MAX: usize = 64;
 
-/// Number of recent command results kept for commands that another broker appended to the log.
+/// Number of recent command results that a broker keeps, so that it can look up the result of a
+/// command that it forwarded to the quorum's leader.
 pub const QUORUM_DECISIONS_KEPT: usize = 1_024;
 
 /// Keepalive ping interval of an idle connection.
@@ -479,8 +499,8 @@ pub const PEER_KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(2);
 pub const CONTACT_POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// A voter that does not respond within this time counts as unresponsive.
 pub const CONTACT_PROBE_TIMEOUT: Duration = PEER_CONNECT_TIMEOUT;
-/// An isolated broker closes a Kafka connection that has fetched no records for this long, which
-/// leaves time to bootstrap from it.
+/// A broker that is isolated from the quorum closes a Kafka connection that has fetched no records
+/// for this long. The delay gives a new client time to learn the other brokers' addresses first.
 pub const KAFKA_ISOLATED_IDLE_MAX: Duration = Duration::from_secs(2);
 
 /// Number of deleted topics' files that are unlinked between two metadata commands.
@@ -501,7 +521,7 @@ pub const METADATA_COMMANDS_PER_GROUP_MAX: usize = 128;
 pub const ACCEPT_BACKLOG: u32 = 4_096;
 
 /// Time that an operator-managed broker waits for another process to release its data directory. A
-/// process that was signalled to stop has exited by then, or never will.
+/// process that was told to stop and has not exited by then is assumed to be stuck.
 pub const DIRECTORY_WAIT: Duration = Duration::from_secs(120);
 /// Polling interval during [`DIRECTORY_WAIT`].
 pub const DIRECTORY_POLL_INTERVAL: Duration = Duration::from_millis(500);

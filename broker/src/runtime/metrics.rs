@@ -85,7 +85,8 @@ pub struct Metrics {
     pub produce_in_flight_bytes: Gauge,
     /// Memory reserved for fetch responses that are not yet sent.
     pub fetch_in_flight_bytes: Gauge,
-    /// An estimate, which the groups' share of the memory limits.
+    /// Estimated memory of the consumer groups that this broker coordinates. It is limited by the
+    /// groups' share of the memory.
     pub groups_memory_bytes: Gauge,
     /// The findings that `GetHealth` currently reports.
     pub findings: FindingMetrics,

@@ -1,5 +1,5 @@
-//! Protocol-independent connection handling: limits and counts connections, and closes those whose
-//! reader blocks others.
+//! Protocol-independent connection handling: limits and counts connections, and closes those of
+//! stalled clients that hold memory that others need.
 
 mod accept;
 mod connection;

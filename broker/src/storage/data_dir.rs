@@ -11,8 +11,8 @@ use tokio::sync::watch;
 
 use crate::runtime::limits::GROUPS_RESERVE_DIVISOR;
 
-/// The health of the data directory. A failed write or sync is final: no shard confirms anything
-/// afterwards, a marker is left for the next start, and the broker stops.
+/// The health of the data directory. A failed write or sync is final: no shard acknowledges
+/// anything afterwards, a marker is left for the next start, and the broker stops.
 pub struct Storage {
     log: LogEnv,
     guard: Mutex<DiskGuard>,
@@ -20,12 +20,14 @@ pub struct Storage {
     /// Bytes that may be written before the low water mark is reached: the value at the last disk
     /// check, less the bytes charged since.
     headroom_bytes: AtomicI64,
-    /// The part of the headroom reserved for copies: those in progress, and those that the last
-    /// disk check may have missed.
+    /// The part of the headroom reserved for file copies: those in progress, and finished ones that
+    /// the last disk check may not have measured yet.
     reserved_bytes: AtomicI64,
-    /// Bytes reserved for finished copies. The next disk check accounts for them.
+    /// The part of `reserved_bytes` that belongs to finished copies. The next disk check measures
+    /// their real size and releases the reservation.
     copied_bytes: AtomicI64,
-    /// Bytes that group records may still use while all other records are rejected.
+    /// Bytes that the groups topic may still write while the disk is full and all other records are
+    /// rejected.
     groups_bytes: AtomicI64,
     limits: GuardLimits,
     failed: AtomicBool,
@@ -51,7 +53,8 @@ impl Storage {
         })
     }
 
-    /// The callback runs on the thread that reports the failure, and must not block.
+    /// Registers a callback for the failure of the directory. It runs on the thread that reports
+    /// the failure, and must not block.
     pub fn on_failure(&self, callback: impl Fn() + Send + 'static) {
         self.failure_callbacks.lock().push(Box::new(callback));
     }
@@ -81,7 +84,8 @@ impl Storage {
         self.failure.subscribe()
     }
 
-    /// Fails the directory. Only the first report counts, and nothing is confirmed after it.
+    /// Marks the directory as failed. Only the first failure is recorded, and no write is
+    /// acknowledged after it.
     pub fn fail(&self, error: &LogError) {
         self.fail_with(&error.to_string());
     }
@@ -98,8 +102,8 @@ impl Storage {
         self.notify_failure(reason);
     }
 
-    /// Stops confirming anything, as after a failure, but leaves the directory intact: the next
-    /// start treats it as after a kill.
+    /// Stops acknowledging writes, as after a failure, but leaves no failure marker. The next start
+    /// recovers as if the process had been killed.
     pub fn abort(&self, reason: &str) {
         if !self.failed.swap(true, Ordering::SeqCst) {
             tracing::warn!(reason, "abandoning requests in flight");
@@ -137,7 +141,8 @@ impl Storage {
     /// Writes and syncs one byte, so that the caller can time the disk's response. Blocks.
     pub fn probe(&self) {
         let (disk, path) = (&self.log.disk, Path::new("probe"));
-        // Only the time matters. Other writes report a full disk or a lack of file descriptors.
+        // Only the elapsed time matters, so errors are ignored here. A full disk or a lack of file
+        // descriptors is reported by other writes.
         let Ok(file) = disk.open(path, true) else {
             return;
         };
@@ -168,8 +173,9 @@ impl Storage {
         }
     }
 
-    /// Charges bytes that are about to be written. The free space is measured only once a second,
-    /// which is long enough to write far below the low water mark.
+    /// Deducts bytes that are about to be written from the headroom, and marks the disk as full
+    /// when none is left. The free space is measured only once a second, and in that time writes
+    /// could otherwise go far below the low water mark.
     pub fn charge(&self, bytes: usize) {
         let bytes = i64::try_from(bytes).unwrap_or(i64::MAX);
         if self.headroom_bytes.fetch_sub(bytes, Ordering::Relaxed) < bytes && !self.is_full() {

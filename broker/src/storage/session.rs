@@ -6,17 +6,21 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use headwater_core::lease;
 use headwater_core::quorum::Status;
 
-/// A broker that has not reached the quorum for a session timeout may have lost all its
-/// leaderships. Its lease expires some time before the quorum moves its partitions to other
-/// brokers. Cheap to clone.
+/// The broker's view of its session with the metadata quorum. Cheap to clone.
+///
+/// If a broker does not reach the quorum for a session timeout, the quorum moves the leadership of
+/// its partitions to other brokers. The broker's lease expires some time before that, so that it
+/// stops acting as leader first.
 #[derive(Clone, Debug)]
 pub struct Session {
     /// Monotonic time at which the broker sent the last message that the quorum is known to have
     /// received.
     confirmed_ms: Arc<AtomicU64>,
-    /// The highest confirmation so far. `confirmed_ms` drops to 0 during an election.
+    /// The highest value that `confirmed_ms` has had. Kept separately because `confirmed_ms` drops
+    /// to 0 during a quorum election.
     last_confirmed_ms: Arc<AtomicU64>,
-    /// `confirmed_ms`, or 0 while the broker may hold leaderships that have moved.
+    /// The time from which the leader lease is measured. It equals `confirmed_ms`, or is 0 while
+    /// this broker's metadata may still name it as the leader of partitions that have moved.
     lease_ms: Arc<AtomicU64>,
 }
 
@@ -49,7 +53,8 @@ impl Session {
         !lease::is_expired(self.lease_ms.load(Ordering::Acquire), now_ms)
     }
 
-    /// Whether `acks=all` appends may continue without the lease.
+    /// Whether the last confirmation from the quorum is recent enough for `acks=all` appends to
+    /// continue although the lease has expired.
     pub fn is_within_grace(&self, now_ms: u64) -> bool {
         lease::is_within_grace(self.last_confirmed_ms.load(Ordering::Acquire), now_ms)
     }

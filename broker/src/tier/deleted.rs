@@ -12,7 +12,8 @@ const RETRY_MS: u64 = 10_000;
 #[derive(Default)]
 pub(super) struct TopicDeletions {
     topics: HashMap<TopicId, DeletionState>,
-    /// Only one deletion runs at a time, because nothing waits for it.
+    /// The topic whose objects are being deleted. One at a time is enough, because no client waits
+    /// for the deletion.
     running: Option<TopicId>,
 }
 
@@ -24,9 +25,10 @@ struct DeletionState {
 }
 
 impl TopicDeletions {
-    /// Returns the next topic to clean up, of the deleted topics that wait for the tier. `is_busy`
-    /// reports that a write started before the deletion may still create an object, so that an
-    /// empty listing is not final.
+    /// Chooses the next topic whose objects to delete, among `deleted_topics` (deleted topics that
+    /// may still have objects in the tier). `is_busy` returns whether a write for the topic is
+    /// still in flight. Such a write may yet create an object, so an empty listing does not count
+    /// as final.
     pub(super) fn plan(
         &mut self,
         deleted_topics: impl Iterator<Item = TopicId>,

@@ -64,7 +64,8 @@ pub struct Driver {
     parts: DriverParts,
     /// The identity under which this process owns the objects.
     owner: Owner,
-    /// As of the last metadata refresh.
+    /// This broker's quorum role, and the time when the quorum last confirmed that its metadata is
+    /// current. Updated by `refresh_image`.
     leadership: QuorumLeadership,
     slots: HashMap<PartitionKey, Slot>,
     running: JoinSet<Completion>,
@@ -140,8 +141,8 @@ impl Driver {
     async fn work(&mut self) {
         self.refresh_image();
         if self.parts.tier.is_probed() {
-            // Take ownership before the first poll, which could otherwise start nothing. On
-            // failure, a tick retries.
+            // Take ownership of the objects before the first poll, because no upload can start
+            // without it. If this fails, a later tick retries.
             let result = tokio::time::timeout(TIER_PROBE_TIMEOUT, self.take_over()).await;
             if let Ok(Err(error)) = result {
                 tracing::warn!(%error, "cannot take ownership of the tier; will retry");
@@ -181,7 +182,8 @@ impl Driver {
         image
     }
 
-    /// Returns whether the quorum has recently confirmed this broker's leaderships.
+    /// Returns whether the quorum has recently confirmed that this broker's metadata is current,
+    /// and thus that it still leads the partitions that the metadata says it leads.
     fn is_confirmed(&self, now_ms: u64) -> bool {
         now_ms.saturating_sub(self.leadership.confirmed_ms) <= CONFIRMED_AGE_MS_MAX
     }
@@ -207,8 +209,9 @@ impl Driver {
     async fn poll_partitions(&mut self, image: &Image, only_woken: bool) {
         self.wake_at = None;
         let keys = std::mem::take(&mut self.woken);
-        // Start nothing if ownership is lost, or if leadership is unconfirmed: the work could not
-        // be committed, or not soon.
+        // Start no job if another process owns the objects, because the result could never be
+        // committed. Likewise if the quorum has not recently confirmed this broker's leadership,
+        // because the result could not be committed soon.
         let now_ms = self.parts.clock.now().monotonic_ms;
         if self.parts.tier.state.has_lost_ownership() || !self.is_confirmed(now_ms) {
             return;
@@ -240,7 +243,8 @@ impl Driver {
         mut handles: Vec<Arc<PartitionHandle>>,
     ) -> Vec<Arc<PartitionHandle>> {
         let now = self.parts.clock.now();
-        // Start at a random partition, so that the limit starves none.
+        // Start at a random partition, so that the limit per tick does not always skip the same
+        // partitions.
         let first = rand::rng().random_range(0..handles.len().max(1));
         handles.rotate_left(first);
         let mut due = Vec::new();
@@ -283,8 +287,8 @@ impl Driver {
                 let jitter_ms = rand::rng().random_range(0..=interval_ms / 4);
                 slot.poll_at_ms = now.monotonic_ms + interval_ms - jitter_ms;
                 slot.revision = topic.revision;
-                // During a backoff, planning only updates the backlog. Stay dirty, to plan again as
-                // soon as it ends.
+                // During a backoff, planning starts no jobs and only updates the backlog. Keep the
+                // partition dirty, so that it is planned again as soon as the backoff ends.
                 slot.is_dirty = slot.is_backing_off(now.monotonic_ms);
                 due.push(handle);
             }

@@ -34,7 +34,8 @@ use crate::runtime::limits::{TIER_PROBE_TIMEOUT, TIER_READS_MAX};
 use crate::tier::monitored::MonitoredStore;
 use crate::tier::store::{StoreMetrics, StoreOptions};
 
-/// One in this many bytes of the cache is for manifests, pages and footers.
+/// Manifests, manifest pages and segment footers get 1/`META_CACHE_DIVISOR` of the cache. Record
+/// data gets the rest.
 const META_CACHE_DIVISOR: u64 = 4;
 
 /// The tier of this broker.
@@ -49,17 +50,19 @@ pub struct BrokerTier {
     /// Whether only this broker can reach the tier. It is then used only for partitions with a
     /// single replica.
     pub is_private: bool,
-    /// Tracks whether this process owns the objects, whether another process or cluster has taken
-    /// them over, and whether they are held.
+    /// Tracks whether this process owns the tier's objects, whether another process or cluster has
+    /// taken them over, and whether a restored cluster has placed a hold on them to prevent their
+    /// deletion.
     pub fence: FenceWatch,
     /// Health and progress, for reporting.
     pub state: Arc<TierState>,
-    /// Limits concurrent tier reads separately from other work, so that a cold reader blocks
-    /// nothing else.
+    /// Limits concurrent reads from the tier. The limit is separate from that of other work, so
+    /// that a consumer of old data blocks nothing else.
     pub reads: Semaphore,
     /// Prefetches data for sequential readers.
     pub read_ahead: ReadAhead,
-    /// Whether the store has passed the capability probe. Nothing is written to it before that.
+    /// Whether the store has passed the capability probe. Nothing is written to the store until it
+    /// has.
     probed: AtomicBool,
 }
 

@@ -17,10 +17,11 @@ const BYTES_MAX: u64 = 4 << 20;
 /// A partition with no read for this long has no active reader.
 const READER_IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Divides the read-ahead budget among the active readers. A larger budget would evict prefetched
-/// chunks before their readers reach them, so every chunk would be fetched several times.
+/// Divides a fixed read-ahead budget among the partitions that are being read. Without this limit,
+/// prefetched chunks would be evicted from the cache before their readers reach them, and every
+/// chunk would be fetched several times.
 pub struct ReadAhead {
-    /// Half the cache. The other half holds the chunks being read.
+    /// The total budget: half of the cache. The other half holds the chunks being read.
     bytes: u64,
     permits: Semaphore,
     last_reads: Mutex<HashMap<PartitionKey, Instant>>,
@@ -37,8 +38,8 @@ impl ReadAhead {
     }
 
     /// Records a read of a partition, and returns a permit and the number of bytes to read ahead.
-    /// Returns `None` if too many read-aheads are running, because real reads have priority, or if
-    /// the share is less than a chunk.
+    /// Returns `None` if this partition's share of the budget is less than one chunk, or if too
+    /// many read-aheads are running, because reads that clients wait for have priority.
     pub fn permit(&self, key: PartitionKey, now: Instant) -> Option<(SemaphorePermit<'_>, u64)> {
         let bytes = self.share(key, now);
         let permit = self.permits.try_acquire().ok()?;

@@ -7,9 +7,9 @@ use headwater_core::ids::{Revision, TopicId};
 use headwater_core::metadata::{Image, Topic};
 use headwater_tier::bucket::Snapshot;
 
-/// Maximum delay before a new or changed topic is uploaded, because a restore cannot recover the
-/// data of a topic it does not know. Changes to heads alone are frequent, and wait for
-/// `tier.snapshot_interval`.
+/// Maximum delay before a new or changed topic is uploaded. It is short because a restore cannot
+/// recover the data of a topic that is in no snapshot. Changes that only advance tier heads are
+/// frequent, so they wait for `tier.snapshot_interval`.
 const TOPIC_DELAY_MS: u64 = 1_000;
 
 /// Tracks which metadata has been uploaded.

@@ -59,7 +59,8 @@ pub struct TierStatusSnapshot {
     pub fenced_by: Option<String>,
     /// Whether another process of this cluster has taken ownership of the objects.
     pub superseded: bool,
-    /// Clusters that were restored from this one's objects and hold them.
+    /// Holds placed by clusters that were restored from this cluster's objects and still read them.
+    /// Nothing is deleted from the tier while a hold exists.
     pub holds: Vec<Hold>,
     /// Partitions that cannot be uploaded, with the reason.
     pub blocked: BTreeMap<PartitionKey, Failure>,
@@ -70,7 +71,8 @@ pub struct TierStatusSnapshot {
     pub backlog_bytes: u64,
     /// Number of sealed segments that are not yet in the tier.
     pub backlog_segments: u64,
-    /// Latest append time of the oldest backlog segment, in milliseconds since the Unix epoch.
+    /// Append time of the newest record in the oldest segment that awaits upload, in milliseconds
+    /// since the Unix epoch.
     pub backlog_since_ms: Option<i64>,
     /// Unreferenced objects that the last garbage collections left, because of the grace period or
     /// a hold.
@@ -190,7 +192,8 @@ impl TierState {
         }
     }
 
-    /// Whether another cluster holds this one's objects.
+    /// Returns whether another cluster has a hold on this cluster's objects, which prevents their
+    /// deletion.
     pub(super) fn is_held(&self) -> bool {
         !self.lock().status.holds.is_empty()
     }

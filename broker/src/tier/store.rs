@@ -1,9 +1,13 @@
 //! Opens and instruments the object store that `tier.url` names.
 //!
-//! The layers, outermost first: `metered` limits concurrency and records metrics; `reloading` opens
-//! the store, and reopens it when its credentials change; below are opendal's layers (a timeout per
-//! attempt, then retries with jitter), or the file store. `clouds/response.rs` classifies a cloud's
-//! responses, and `remedy.rs` gives the remedy for each error.
+//! The store is a stack of wrappers, outermost first:
+//!
+//! - `metered` limits concurrency and records metrics.
+//! - `reloading` opens the store, and reopens it when its credentials change.
+//! - At the bottom is either the file store, or opendal with a timeout per attempt and retries.
+//!
+//! `clouds/response.rs` classifies a cloud's responses, and `remedy.rs` gives the remedy for each
+//! error.
 
 #[cfg(feature = "clouds")]
 mod clouds;
@@ -48,8 +52,8 @@ pub(crate) const PART_BYTES: usize = 5 << 20;
 pub struct StoreOptions {
     /// Timeout for one attempt of one request.
     pub attempt_timeout: Duration,
-    /// Maximum retries. When an object is closed, its parts in flight and its completion share this
-    /// budget.
+    /// Maximum number of retries of a request. When a multipart upload is closed, the parts still
+    /// in flight and the completion request share one such budget.
     pub retries_max: usize,
     /// Backoff before the first retry. It doubles, with jitter, up to `retry_delay_max`.
     pub retry_delay_min: Duration,

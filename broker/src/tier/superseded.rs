@@ -1,5 +1,5 @@
-//! Schedules the cleanup of superseded topic objects: after a topic changes, and again after the
-//! grace period while any remain.
+//! Schedules the deletion of a topic's superseded metadata objects. A topic is checked after it
+//! changes, and again after each grace period for as long as such objects remain.
 
 use std::collections::HashMap;
 
@@ -10,7 +10,7 @@ use headwater_core::ids::TopicId;
 pub(super) struct SupersededObjects {
     /// The monotonic time at which each topic is due for a check.
     due: HashMap<TopicId, u64>,
-    /// Only one check runs at a time, because nothing waits for it.
+    /// Whether a check is in flight. One at a time is enough, because no client waits for it.
     running: bool,
 }
 
@@ -41,7 +41,8 @@ impl SupersededObjects {
     pub(super) fn record_check(&mut self, id: TopicId, next_check_ms: Option<u64>) {
         self.running = false;
         if let Some(next_check_ms) = next_check_ms {
-            // Keep an earlier due time: the topic may have changed meanwhile.
+            // If the topic changed during the check, it already has an earlier due time. Keep that
+            // one.
             self.due.entry(id).or_insert(next_check_ms);
         }
     }

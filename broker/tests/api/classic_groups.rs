@@ -126,8 +126,8 @@ async fn classic_members_share_partitions_and_continue_after_a_restart() {
         "partition 0"
     );
 
-    // The second member waits until the first has rejoined, and then for the first to assign the
-    // partitions.
+    // The second member's join completes only after the first member has rejoined. Its sync
+    // completes only after the first member, as group leader, has assigned the partitions.
     let second = client.clone();
     let second = tokio::spawn(async move {
         let joined = second.join(join("second")).await;

@@ -17,7 +17,8 @@ use super::*;
 
 const SECRET: &str = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
 
-/// Starts brokers concurrently, as after a full outage. The others join the first one's address.
+/// Starts brokers concurrently, as after a full outage. The first broker forms the cluster, and the
+/// others join it.
 pub(super) async fn start(dirs: Vec<TempDir>) -> Vec<Harness> {
     start_with(dirs, &[]).await
 }
@@ -36,7 +37,8 @@ pub(super) async fn start_with(dirs: Vec<TempDir>, more: &[(&str, &str)]) -> Vec
         }
     };
     let brokers = join_all(dirs.into_iter().enumerate().map(start)).await;
-    // New partitions avoid a broker that is still fenced.
+    // Wait until all brokers are unfenced, because new partitions are not placed on a fenced
+    // broker.
     for harness in &brokers {
         let mut topology = harness.broker.metadata().watch_topology();
         while harness
@@ -282,8 +284,8 @@ async fn recover_fixture(cluster: &str) -> Vec<Harness> {
     brokers
 }
 
-/// Makes a data directory look as after a power failure: the broker was not stopped, and the host
-/// has rebooted.
+/// Makes a data directory look as it would after a power failure: the broker did not shut down
+/// cleanly, and the host has rebooted.
 pub(super) fn lose_power(dir: &Path, broker: BrokerId) {
     let disk = Arc::new(OsDisk::open(dir).unwrap());
     let mut identity = Identity::open(disk, StorageId(Uuid::new_v4()), "an earlier boot").unwrap();
@@ -424,7 +426,8 @@ async fn each_stopped_broker_is_reported_in_the_findings() {
         assert_eq!(wait_for_finding(&brokers[0], reason).await.subject, subject);
     }
     brokers.remove(1).broker.stop().await.unwrap();
-    // The outcome is unknown, but a second id does no harm, so the producer is told to retry.
+    // The outcome of the allocation is unknown. The producer still gets a retryable error, because
+    // allocating a second producer id is harmless.
     let rejected = brokers[0]
         .producer
         .init_producer(v1::InitProducerRequest::default())

@@ -388,15 +388,16 @@ async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget()
     harness.create("small", 1).await;
     harness.produce("small", 0, &["a"]).await;
 
-    // The message reserved 1 MiB, and now holds its decoded size.
+    // The response initially reserved 1 MiB. After decoding, its reservation has grown to the
+    // decoded size.
     let first = slow_subscriber(&harness, "zeros").await;
     WAIT.until("the first response holds its decoded size", async || {
         let held = harness.metric(FETCH_IN_FLIGHT).await as usize;
         (BATCH_BYTES..BATCH_BYTES + MIB).contains(&held)
     })
     .await;
-    // Too little is left for another: the second takes the overdraft slot, and the third waits for
-    // it.
+    // Too little of the budget is left for another response. The second reader takes the overdraft
+    // slot, which lets one response exceed the budget, and the third waits for that slot.
     let mut second = slow_subscriber(&harness, "zeros").await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     let mut third = slow_subscriber(&harness, "zeros").await;
@@ -404,7 +405,8 @@ async fn unread_decoded_batches_hold_memory_and_only_one_may_exceed_the_budget()
     assert!(waits.is_err(), "two responses exceed the budget at once");
     // Other readers are not blocked.
     assert_eq!(harness.values("small", 0).await, ["a"]);
-    // The third waits only until the stalled holder of the slot times out.
+    // The third reader waits only until the second, which holds the slot without reading, is
+    // disconnected.
     let received = tokio::time::timeout(OVERDRAFT_HOLD_MAX * 2, third.next()).await;
     let message = received
         .expect("the third reader gets the overdraft slot")

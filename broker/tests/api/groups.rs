@@ -188,7 +188,8 @@ async fn a_group_resumes_at_its_committed_offsets_after_a_restart() {
 
     let mut harness = harness.restart(&[]).await;
     harness.produce("orders", 0, &["e"]).await;
-    // It sends no heartbeats while the first member's session expires.
+    // The new member sends no heartbeats while it waits for the first member's session to expire,
+    // so it needs a long session timeout.
     let long_wait = v1::ConsumeOpen {
         session_timeout_ms: 300_000,
         ..open("billing", &["orders"])

@@ -257,7 +257,8 @@ async fn a_vanished_operator_does_not_delay_shutdown() {
     silence.send_replace(true);
 
     let running = starting.broker.await.unwrap().unwrap();
-    // The keepalive would notice after half a minute.
+    // The timeout is well below the 30 seconds after which the keepalive would detect the dead
+    // connection.
     tokio::time::timeout(Duration::from_secs(10), running.stop_for_exit())
         .await
         .expect("the grace of 1 s has passed")

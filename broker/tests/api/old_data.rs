@@ -9,7 +9,8 @@ use super::*;
 
 pub(super) fn copy(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
-    // A running broker deletes the directories of replicas that moved away.
+    // The source may belong to a running broker, which deletes the directories of replicas that
+    // have moved away.
     let entries = match fs::read_dir(from) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return,
         entries => entries.unwrap(),
@@ -20,7 +21,8 @@ pub(super) fn copy(from: &Path, to: &Path) {
         if entry.file_type().unwrap().is_dir() {
             copy(&entry.path(), &target);
         } else if let Err(error) = fs::copy(entry.path(), target) {
-            // A running broker renames its temporary files.
+            // The source may belong to a running broker, which can rename a temporary file during
+            // the copy.
             assert_eq!(error.kind(), std::io::ErrorKind::NotFound);
         }
     }
@@ -104,8 +106,8 @@ async fn a_killed_broker_of_level_2_opens_with_its_journal_its_tier_and_its_prod
     let partitions = status.into_inner().partitions;
     assert_eq!(partitions[1].tier_end_offset, Some(304), "{partitions:?}");
 
-    // The producer `till-1` missed its last response. Its retry is detected as a duplicate, and its
-    // name maps to the same producer id.
+    // Simulate the producer `till-1` retrying its last batch, as if the response had been lost. The
+    // retry must be detected as a duplicate, and the name must still map to the same producer id.
     let till = v1::Producer { id: 1001, epoch: 0 };
     let retry = v1::ProduceRequest {
         topic: "kept".to_owned(),

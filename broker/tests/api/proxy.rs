@@ -231,8 +231,8 @@ async fn a_kafka_client_that_knows_one_address_reaches_the_whole_cluster() {
             assert_eq!(stored, [(0, number as i64)]);
             let (high_watermark, records) = fetch(&mut kafka, topic, number as i64, 1_000).await;
             assert_eq!(high_watermark, number as i64 + 1);
-            // A client that receives no epochs may send any, and a wait that times out still
-            // returns the available records.
+            // A proxied client is told no leader epochs, so the broker accepts any epoch from it. A
+            // fetch whose wait times out still returns the available records.
             let partition = FetchPartition::default()
                 .with_fetch_offset(number as i64)
                 .with_current_leader_epoch(9)
@@ -287,8 +287,8 @@ async fn a_forwarded_fetch_reserves_memory_for_its_response_up_front() {
     assert_eq!(pending_fetch.await.unwrap().0, 1);
 }
 
-/// Otherwise a consumer that starts at the end skips the records written before it discovered the
-/// partition.
+/// The start offset is returned as the committed offset. Otherwise a consumer that resets to the
+/// log end would skip the records written before it discovered the partition.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_broker_returns_the_start_of_an_added_partition_to_a_kafka_group() {
     let mut brokers = three_brokers().await;

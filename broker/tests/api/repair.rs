@@ -140,7 +140,8 @@ async fn a_leader_whose_log_does_not_open_steps_down_and_returns_after_a_restart
     assert_eq!(brokers[0].values("t", 0).await, VALUES);
 }
 
-/// If it were elected with a shortened log, the other replica would truncate its own to match.
+/// If the replica were elected with a shortened log, the other replica would truncate its own log
+/// to match.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_is_not_elected_after_a_power_failure_that_damaged_its_journal() {
     let mut brokers = start(vec![empty_dir(), empty_dir(), empty_dir()]).await;
@@ -159,7 +160,8 @@ async fn a_replica_is_not_elected_after_a_power_failure_that_damaged_its_journal
     brokers.remove(2).broker.stop().await.unwrap();
     wait_for_partitions(&brokers[0], "t", |partition| partition.isr == [leader]).await;
 
-    // A checkpoint before the copy makes the damaged frame obsolete.
+    // Retry until the damaged frame is still needed. If a journal checkpoint runs before the
+    // directory is copied, the frame is obsolete and its damage has no effect.
     let crash = async || {
         for value in VALUES {
             brokers[0].produce("t", 0, &[value]).await;

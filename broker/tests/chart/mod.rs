@@ -75,14 +75,17 @@ fn collect(value: &Value, queries: &mut Vec<Query>) {
     }
 }
 
-/// The values of each label. A scrape target label has an empty set and matches any value.
+/// The known values of each label. A label that Prometheus adds for the scrape target has an empty
+/// set, which matches any value.
 type Labels = BTreeMap<String, BTreeSet<String>>;
 
 /// The metrics of one target, as Prometheus stores them.
 pub(crate) struct Scraped(BTreeMap<String, Labels>);
 
 impl Scraped {
-    /// Adds `up` and the target's labels. A metric's own label of the same name gets the prefix `exported_`.
+    /// Parses a scrape, and adds the `up` metric and the target's labels as Prometheus does. If a
+    /// metric already has a label with the name of a target label, the metric's label gets the
+    /// prefix `exported_`.
     pub(crate) fn new(text: &str, target: &[&str]) -> Scraped {
         let mut metrics = BTreeMap::<String, Labels>::new();
         for line in text

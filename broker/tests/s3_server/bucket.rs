@@ -276,8 +276,8 @@ impl State {
             .and_then(|max_keys| max_keys.parse().ok())
             .unwrap_or(1000)
             .min(self.page_objects);
-        // The continuation token is the previous page's last key, or a key after all those in its
-        // last directory.
+        // The continuation token is the last key of the previous page. If that page ended with a
+        // directory, the token is a key that sorts after everything in that directory.
         let after = param("continuation-token").or(param("start-after"));
         let mut from = match after.filter(|after| **after >= prefix) {
             Some(after) => Bound::Excluded(after.clone()),

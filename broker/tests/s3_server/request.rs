@@ -11,7 +11,7 @@ use ring::{digest, hmac};
 use super::BUCKET;
 use super::response::S3Error;
 
-/// The characters that Signature Version 4 percent-encodes.
+/// The characters that Signature Version 4 percent-encodes in query values and in paths.
 const VALUE: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'-')
     .remove(b'.')

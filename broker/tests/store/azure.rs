@@ -1,5 +1,5 @@
-//! Azure's differences: it cannot start a listing at a key, and some accounts have real
-//! directories.
+//! Tests of how Azure differs from S3: it cannot start a listing at a key, and some accounts have
+//! real directories.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -43,7 +43,8 @@ async fn clusters_and_topics_are_discovered_by_directory_not_by_object() {
     assert_eq!(bucket::clusters(&*store).await.unwrap(), [CLUSTER]);
     let topics = bucket::topics(&*store, CLUSTER).await.unwrap();
     assert_eq!(topics.len(), 3);
-    // One listing for the clusters, one for the topics, and one for each topic's own objects.
+    // One listing for the clusters, one for the topics, and one per topic for the objects directly
+    // under its prefix.
     assert_eq!(server.listings(), 2 + 3);
 }
 

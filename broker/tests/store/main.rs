@@ -38,7 +38,8 @@ impl Harness {
     fn open(&self, prefix: &str) -> Arc<dyn Store> {
         let options = StoreOptions {
             attempt_timeout: Duration::from_secs(10),
-            // Shared by the remaining parts and the completion request when an upload is closed.
+            // When an upload is closed, its remaining parts and its completion request share this
+            // retry budget.
             retries_max: 4,
             retry_delay_min: Duration::from_millis(1),
             retry_delay_max: Duration::from_millis(10),

@@ -1,5 +1,5 @@
-//! Makes a bucket self-describing: writes metadata snapshots and topic objects, and finds them
-//! again without the cluster.
+//! Makes a bucket self-describing: writes metadata snapshots and per-topic metadata objects ("topic
+//! objects"), and finds them again during a restore, when the cluster is gone.
 
 use bytes::Bytes;
 use headwater_log::PartitionKey;
@@ -22,17 +22,20 @@ const GROUPS: [u8; 4] = *b"HWTG";
 /// Number of snapshots kept. The older ones are fallbacks in case the newest is unreadable.
 const SNAPSHOTS_KEPT: usize = 8;
 
-/// Number of objects kept per group coordinator, for the same reason.
+/// Number of offset snapshots kept per group coordinator. The older one is a fallback in case the
+/// newest is unreadable.
 const GROUPS_KEPT: usize = 2;
 
-/// Number of objects kept per topic, for the same reason.
+/// Number of topic objects kept per topic. The older ones are fallbacks in case the newest is
+/// unreadable.
 const TOPIC_OBJECTS_KEPT: usize = 4;
 
-/// Number of highest-numbered manifests searched for the newest. Each deposed leader leaves at most
-/// one behind.
+/// Number of manifests, from the highest number down, that are searched for the current one. The
+/// highest may belong to a deposed leader, but each deposed leader leaves at most one such
+/// manifest.
 const MANIFESTS_SEARCHED_MAX: usize = 16;
 
-/// Maximum snapshot size: that of the largest possible image.
+/// Maximum size of a metadata snapshot, large enough for the largest possible metadata image.
 const SNAPSHOT_BYTES_MAX: u64 = 8 * FRAME_BYTES_MAX;
 
 /// The encoded metadata, or committed group offsets, as of a revision.
@@ -44,8 +47,8 @@ pub struct Snapshot {
 }
 
 impl Tier {
-    /// Writes a metadata snapshot and deletes all but the newest few. Idempotent: the same revision
-    /// is the same image.
+    /// Writes a metadata snapshot and deletes all but the newest few. Idempotent, because a given
+    /// revision always has the same contents.
     pub async fn put_snapshot(&self, snapshot: &Snapshot) -> Result<(), TierError> {
         let cluster = self.cluster();
         let message = wire::Snapshot {
@@ -74,11 +77,12 @@ impl Tier {
             .await
     }
 
-    /// Deletes all but the newest `count` objects under a prefix. Never deletes `written`.
+    /// Deletes all but the newest `count` objects under a prefix. Never deletes `just_written`.
     async fn prune(&self, prefix: &str, written: &str, count: usize) -> Result<(), TierError> {
         let existing = list_all(self.store(), prefix).await?;
         let surplus = existing.len().saturating_sub(count);
-        // `written` can have the lowest key if this process continues an older history.
+        // The object just written can have the lowest key, if this process was started from older
+        // metadata than the bucket has seen. It must be kept even then.
         let others = existing.iter().filter(|other| *other != written);
         for other in others.take(surplus) {
             self.store().delete(other).await?;
@@ -86,7 +90,7 @@ impl Tier {
         Ok(())
     }
 
-    /// Writes a topic object: an image that contains only this topic.
+    /// Writes a topic object: a metadata snapshot that contains only this topic.
     pub async fn put_topic(&self, topic: Uuid, snapshot: &Snapshot) -> Result<(), TierError> {
         let message = wire::Topic {
             cluster: self.cluster().into(),
@@ -97,9 +101,10 @@ impl Tier {
         self.put(&key, frame::encode(TOPIC, &message)).await
     }
 
-    /// Deletes a topic's superseded objects, except the newest few, if they are older than the
-    /// grace period by the store's clock and there is no hold. Processes one listing page. `clock`
-    /// must be a fresh UUID.
+    /// Deletes a topic's superseded topic objects, except the newest few. An object is deleted only
+    /// if it is older than the grace period by the store's clock and no cluster has a hold.
+    /// Processes one page of the listing. `clock` must be a fresh UUID; it names the temporary
+    /// object used to read the store's clock.
     pub async fn trim_topic(
         &self,
         topic: Uuid,
@@ -111,7 +116,8 @@ impl Tier {
         let prefix = keys::topic_objects_prefix(self.cluster(), topic);
         let listed = self.store().list(&prefix, None, LIST_PAGE_SIZE).await?;
         let mut report = GcReport::default();
-        // A lagging listing lacks the newest objects, so more are kept, never fewer.
+        // An eventually consistent listing may lack the newest objects. That is safe: it makes this
+        // keep more objects, never fewer.
         let replaced = listed.len().saturating_sub(TOPIC_OBJECTS_KEPT);
         if replaced == 0 {
             return Ok(report);
@@ -143,9 +149,9 @@ impl Tier {
         }
     }
 
-    /// Writes and verifies this cluster's first manifest, which continues another cluster's. It has
-    /// no parent and takes the first free number. Lower numbers are leftovers of an unfinished
-    /// restore and are ignored.
+    /// Writes and verifies this cluster's first manifest of a partition restored from another
+    /// cluster's objects. It has no parent and takes the first free number. Manifests with lower
+    /// numbers are leftovers of an unfinished restore and are ignored.
     pub async fn write_first(&self, manifest: &Manifest) -> Result<Manifest, TierError> {
         let (cluster, key) = (self.cluster(), manifest.key);
         let mut manifest = Manifest {

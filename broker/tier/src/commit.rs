@@ -1,5 +1,5 @@
-//! Steps 3 and 4 of an upload: writes a manifest that references the uploaded segments. The
-//! metadata then makes it the head.
+//! Writes a manifest that references the uploaded segments (steps 3 and 4 of an upload in
+//! `docs/format/tier.md`). The metadata then commits it as the partition's head.
 
 use bytes::Bytes;
 use headwater_log::planted::{self, Bug};
@@ -27,7 +27,8 @@ pub struct CommitJob {
     pub log_start: Offset,
     /// The segments after the parent's end, in order.
     pub uploaded: Vec<Uploaded>,
-    /// UUID for a new page, if one is needed. It and its successors must be unused.
+    /// UUID for the first new page, if one is needed. Further pages use the numerically following
+    /// UUIDs, so those must be unused too.
     pub page: Uuid,
 }
 
@@ -36,7 +37,7 @@ impl CommitJob {
     /// one per segment.
     pub fn pages(&self) -> impl Iterator<Item = Uuid> + use<> {
         let first = self.page.as_u128();
-        let step = planted::instead(Bug::PageTwice, 1, 0);
+        let step = planted::substitute(Bug::PageTwice, 1, 0);
         (0..self.uploaded.len() as u128)
             .map(move |at| Uuid::from_u128(first.wrapping_add(at * step)))
     }
@@ -50,8 +51,9 @@ impl Tier {
             Some(head) => {
                 let parent = self.manifest(job.key, head.number).await?;
                 if (parent.leader_epoch, parent.end) != (head.leader_epoch, head.end) {
-                    // This can happen to a long-deposed process: its head was deleted, and another
-                    // such process reused the number.
+                    // The manifest under the head's number is not the one that was committed. This
+                    // can happen if this process was deposed long ago: its head has since been
+                    // garbage collected, and another deposed process has reused the number.
                     let object = keys::manifest(cluster, job.key, head.number);
                     return Err(damaged(&object)(
                         "is not the manifest that was committed as the head".to_owned(),
@@ -69,8 +71,8 @@ impl Tier {
         let mut pages = job.pages();
         for Uploaded { entry, epochs } in &job.uploaded {
             if entry.start > manifest.end {
-                // Everything earlier is below the log start, so the tier resumes after a gap that
-                // no reader can reach.
+                // This segment leaves a gap after the manifest's end. The gap is below the log
+                // start, where no reader can reach it, so the tier can restart at this segment.
                 assert!(
                     entry.start <= job.log_start,
                     "a gap in the tier must be below the log start"
@@ -105,10 +107,10 @@ impl Tier {
         let bytes = manifest.encode();
         match self.store().put_if_absent(&object, bytes.clone()).await {
             Ok(()) => self.verify_small(&object, &bytes).await.map(|()| true),
-            // Taken by an attempt whose response was lost, ours or another leader's. That manifest
-            // is never read or trusted.
+            // The number was taken by an earlier attempt, by this leader or another, whose response
+            // was lost. That manifest is never read or trusted; the caller tries the next number.
             Err(error) if error.kind == StoreErrorKind::Exists => {
-                Ok(planted::instead(Bug::ManifestTaken, false, true))
+                Ok(planted::substitute(Bug::ManifestTaken, false, true))
             }
             Err(error) => Err(error.into()),
         }
@@ -128,7 +130,8 @@ impl Tier {
         let object = page.object_key(job.key);
         match self.store().put_if_absent(&object, frame.clone()).await {
             Ok(()) => {}
-            // The UUID is unique to us, so this is our own attempt whose response was lost.
+            // No other writer uses this UUID, so the object is from an earlier attempt of this
+            // write whose response was lost.
             Err(error) if error.kind == StoreErrorKind::Exists => {}
             Err(error) => return Err(error.into()),
         }
@@ -137,11 +140,11 @@ impl Tier {
         Ok(())
     }
 
-    /// Reads a manifest or page back and compares it. Records cannot be found without it, so it is
-    /// as critical as they are.
+    /// Reads a manifest or page back and compares it with the bytes sent. Records cannot be found
+    /// without these objects, so they are verified as strictly as the records.
     pub(crate) async fn verify_small(&self, object: &str, sent: &Bytes) -> Result<(), TierError> {
         let stored = self.store().read(object, 0..sent.len() as u64 + 1).await?;
-        if planted::instead(Bug::SkipVerifyManifest, stored == *sent, true) {
+        if planted::substitute(Bug::SkipVerifyManifest, stored == *sent, true) {
             Ok(())
         } else {
             Err(TierError::Unverified {

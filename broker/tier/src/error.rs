@@ -47,7 +47,7 @@ pub enum TierError {
     /// Another cluster has adopted this cluster's objects.
     #[error("the objects of this cluster were adopted by cluster {by}; the tier is read only")]
     Fenced {
-        /// The adopting cluster, according to its fence.
+        /// Id of the adopting cluster, as recorded in the fence object.
         by: String,
     },
     /// Another process of this cluster has taken ownership of the objects.
@@ -56,12 +56,13 @@ pub enum TierError {
          only"
     )]
     Superseded,
-    /// The quorum has not recently confirmed this broker's leaderships, so another leader may have
-    /// replaced its heads.
-    #[error("the quorum has not confirmed this broker's leaderships for {unconfirmed_ms} ms")]
+    /// The quorum has not recently confirmed that this broker still leads its partitions, so
+    /// another leader may have committed newer heads.
+    #[error("the quorum has not confirmed this broker's leadership for {unconfirmed_ms} ms")]
     Unconfirmed { unconfirmed_ms: u64 },
-    /// A process has taken ownership, but the local metadata cannot yet tell whether it belongs to
-    /// this cluster's history.
+    /// Another process has taken ownership under a broker epoch that the local metadata has not
+    /// reached. It is not yet known whether that process belongs to this cluster or to a diverged
+    /// copy of it.
     #[error(
         "broker {broker} has taken ownership of the objects under epoch {epoch}, which this \
          broker's metadata has not reached yet"

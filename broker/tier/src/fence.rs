@@ -1,5 +1,6 @@
-//! The fence: once another cluster has adopted this cluster's objects, this one stops writing and
-//! deleting. Also monitors for the fence, for newer owners and for holds.
+//! The fence is an object which records that another cluster has adopted this cluster's objects.
+//! Once it exists, this cluster stops writing and deleting. This module checks for the fence, for
+//! newer owners and for holds.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -18,8 +19,8 @@ use uuid::Uuid;
 const FENCE: [u8; 4] = *b"HWTX";
 const FENCE_BYTES_MAX: u64 = 4096;
 
-/// Caches the latest checks for a fence, a newer owner and holds, and the broker membership. Each
-/// process that writes or deletes a cluster's objects has one.
+/// Caches the results of the latest checks for a fence, a newer owner and holds, along with the
+/// broker membership. Each process that writes or deletes a cluster's objects has one `FenceWatch`.
 #[derive(Debug, Default)]
 pub struct FenceWatch {
     /// `None` until this process has taken ownership of the objects.
@@ -46,12 +47,12 @@ impl FenceWatch {
     }
 
     /// Takes ownership of the objects from the previous process of the same broker. Other brokers
-    /// are unaffected. No object that will be referenced may be written before this: the previous
-    /// owner would treat it as garbage.
+    /// are unaffected. Call this before writing any object that a manifest will reference;
+    /// otherwise the previous owner could delete the object as garbage.
     ///
     /// # Errors
-    /// [`TierError::Superseded`] if a process with a higher epoch, or from a later history, already
-    /// owns them.
+    /// [`TierError::Superseded`] if the objects are already owned by a process with a higher broker
+    /// epoch, or by one whose metadata has diverged from ours and is newer.
     pub async fn take_over(&self, tier: &Tier, owner: Owner) -> Result<(), TierError> {
         let members = locked(&self.members).clone();
         let ownership = tier.take_over(owner, &members).await?;
@@ -64,7 +65,8 @@ impl FenceWatch {
         locked(&self.ownership).is_some()
     }
 
-    /// Stores `ownership` unless a concurrent check has already seen a later owner number.
+    /// Stores `ownership`, unless a concurrent check has already read further in the numbered owner
+    /// objects.
     fn update_ownership(&self, ownership: Ownership) {
         let mut current = locked(&self.ownership);
         if current
@@ -88,12 +90,12 @@ impl FenceWatch {
         let ownership = locked(&self.ownership).clone();
         let ownership = ownership.expect("ownership is taken before the first check");
         let fenced_by = tier.fenced_by(tier.cluster()).await?;
-        if let Some(by) = planted::instead(Bug::FenceIgnored, fenced_by, None) {
+        if let Some(by) = planted::substitute(Bug::FenceIgnored, fenced_by, None) {
             return Err(TierError::Fenced { by });
         }
         let members = locked(&self.members).clone();
         let checked = tier.check_newer_owners(ownership.clone(), &members).await;
-        self.update_ownership(planted::instead(Bug::OwnerIgnored, checked, Ok(ownership))?);
+        self.update_ownership(planted::substitute(Bug::OwnerIgnored, checked, Ok(ownership))?);
         *locked(&self.clear_at_ms) = Some(now_ms);
         Ok(())
     }
@@ -107,8 +109,9 @@ impl FenceWatch {
 
     /// Checks for the fence, a newer owner and holds, unless that was done recently. Call this
     /// before deleting an object. Fails with [`TierError::Held`] while there is a hold. Also fails
-    /// if the checks took so long that they are stale, or if the quorum has not recently confirmed
-    /// this broker's leaderships. `now_ms` reads the local monotonic clock.
+    /// if the checks took so long that their results are stale, or if the quorum has not recently
+    /// confirmed that this broker still leads its partitions. `now_ms` reads the local monotonic
+    /// clock.
     pub async fn check_deletion(
         &self,
         tier: &Tier,
@@ -140,8 +143,8 @@ impl FenceWatch {
         self.check_confirmed(now_ms)
     }
 
-    /// Checks that the quorum has recently confirmed this broker's leaderships. While that holds,
-    /// the objects that its heads reference still exist.
+    /// Checks that the quorum has recently confirmed that this broker still leads its partitions.
+    /// If so, no other leader can have deleted the objects that this broker's heads reference.
     pub fn check_confirmed(&self, now_ms: u64) -> Result<(), TierError> {
         locked(&self.members).check_confirmed(now_ms)
     }
@@ -166,8 +169,8 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Tier {
-    /// Returns the cluster that has adopted `cluster`'s objects, according to its fence. An
-    /// unreadable fence still fences.
+    /// Returns the id of the cluster that has adopted `cluster`'s objects, or `None` if there is no
+    /// fence object. A fence object that cannot be decoded still counts as a fence.
     pub async fn fenced_by(&self, cluster: Uuid) -> Result<Option<String>, TierError> {
         let bytes = match self
             .store()

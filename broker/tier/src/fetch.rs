@@ -115,8 +115,8 @@ impl Tier {
         }
     }
 
-    /// Opens an object. Its index is derived, so an object with an unusable footer is scanned from
-    /// its first batch.
+    /// Opens a segment object for reading. If its footer is unusable, the object is scanned from
+    /// its first batch instead of using the footer's index.
     async fn object<'a>(&'a self, manifest: &'a Manifest, entry: Entry) -> ObjectReader<'a> {
         let footer = self.footer(manifest.key, &entry).await;
         let footer = footer.inspect_err(|error| {
@@ -149,8 +149,8 @@ impl ObjectReader<'_> {
         }
     }
 
-    /// Returns the next indexed offset after `offset`, which bounds the loss caused by an
-    /// unreadable header.
+    /// Returns the first offset after `offset` that has an index entry. If a batch header is
+    /// unreadable, reading can resume there, so the reported loss ends there.
     fn next_indexed_offset(&self, offset: Offset) -> Offset {
         let index_entries = self.footer.iter().flat_map(|footer| &footer.index);
         let base = self.entry.base_offset;
@@ -292,7 +292,7 @@ impl ObjectReader<'_> {
         let header = self.header(bytes, offset)?;
         let is_valid = self.batch(bytes, offset).is_some();
         let is_complete = header.size_bytes <= bytes.len();
-        planted::instead(Bug::ReadSkipsCrc, is_valid, is_complete).then_some(header)
+        planted::substitute(Bug::ReadSkipsCrc, is_valid, is_complete).then_some(header)
     }
 
     fn batch(&self, bytes: &Bytes, offset: Offset) -> Option<Batch> {

@@ -1,5 +1,6 @@
-//! Garbage collection of objects that no manifest references. A listing only yields candidates; the
-//! manifests, the grace period and the store's clock decide.
+//! Garbage collection of objects that no manifest references. A bucket listing only provides
+//! candidates. One is deleted only if no live manifest references it and it is older than the grace
+//! period by the store's clock.
 
 use std::collections::HashSet;
 
@@ -22,8 +23,8 @@ const CLOCK_CLEANUP_PERIOD: u128 = 4;
 #[derive(Clone, Debug)]
 pub struct GcJob {
     pub key: PartitionKey,
-    /// Local monotonic time at which the broker led the partition and the other fields were
-    /// current.
+    /// Local monotonic time at which this broker was known to lead the partition and the other
+    /// fields were up to date.
     pub as_of_ms: u64,
     /// Numbers of the live manifests: the head, and those that were the head within the grace
     /// period.
@@ -34,7 +35,7 @@ pub struct GcJob {
     pub grace_ms: u64,
     /// Clusters whose prefixes are collected: this one, and an adopted one.
     pub clusters: Vec<Uuid>,
-    /// A fresh UUID for the temporary object that reads the store's clock.
+    /// A fresh UUID that names the temporary object written to read the store's clock.
     pub clock: Uuid,
 }
 
@@ -78,16 +79,17 @@ impl Tier {
             PartitionObject::Manifest(number) => number < lowest,
         };
         let store_now_ms = self.store_time(job.clock).await?;
-        // An object that is old by the store's clock existed when the job was planned. After a
-        // delay longer than the grace period, that no longer holds: objects uploaded since, by this
-        // process or another leader, could look old.
+        // The job's lists of live objects are as of `as_of_ms`. That is safe only if every object
+        // old enough to delete already existed then. If the job was delayed by a whole grace
+        // period, objects uploaded since, by this process or another leader, could be old enough
+        // too, so abort.
         let delay_ms = now_ms().saturating_sub(job.as_of_ms);
-        if planted::instead(Bug::SweepHeldUp, delay_ms >= job.grace_ms, false) {
+        if planted::substitute(Bug::SweepHeldUp, delay_ms >= job.grace_ms, false) {
             return Err(TierError::Delayed { delay_ms });
         }
         let mut report = GcReport::default();
-        // Do this only in a random fraction of the runs: leftovers are rare, and each check costs a
-        // request.
+        // Clean up clock objects only in a random fraction of the runs: leftovers are rare, and
+        // each check costs a request.
         if job.clock.as_u128().is_multiple_of(CLOCK_CLEANUP_PERIOD) {
             self.delete_old_clock_objects(store_now_ms, job.grace_ms, &mut report)
                 .await?;
@@ -104,17 +106,18 @@ impl Tier {
                 for ListedObject { key, meta } in &listed {
                     let garbage =
                         keys::parse_in_partition(key, &prefix).filter(|&object| match object {
-                            // Nothing references an adopted cluster's manifests.
+                            // The adopting cluster writes its own manifests, so all manifests of
+                            // the adopted cluster are garbage.
                             PartitionObject::Manifest(_) if !is_own_cluster => true,
                             object => {
-                                planted::instead(Bug::SweepByListing, is_garbage(object), true)
+                                planted::substitute(Bug::SweepByListing, is_garbage(object), true)
                             }
                         });
                     if garbage.is_none() {
                         continue;
                     }
                     let old = is_old(*meta, store_now_ms, job.grace_ms);
-                    if planted::instead(Bug::SweepForgetsGrace, !old, false) {
+                    if planted::substitute(Bug::SweepForgetsGrace, !old, false) {
                         report.waiting += 1;
                         continue;
                     }

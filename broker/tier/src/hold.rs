@@ -14,8 +14,8 @@ const HOLD: [u8; 4] = *b"HWTL";
 /// A hold by a cluster that references another cluster's objects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hold {
-    /// The restored cluster, according to the key. A key without a valid cluster id still counts as
-    /// a hold.
+    /// Id of the restored cluster, taken from the hold object's key. A key without a valid cluster
+    /// id still counts as a hold.
     pub holder: String,
     /// Creation time by the store's clock, in milliseconds since the Unix epoch.
     pub since_ms: Option<i64>,

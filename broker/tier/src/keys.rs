@@ -83,7 +83,7 @@ pub fn hold(cluster: Uuid, holder: Uuid) -> String {
     format!("{cluster}/hold-{holder}")
 }
 
-/// Prefix of a topic's topic objects, one per change.
+/// Prefix of a topic's metadata objects, of which one is written per change.
 pub fn topic_objects_prefix(cluster: Uuid, topic: Uuid) -> String {
     format!("{cluster}/{topic}/topic-")
 }
@@ -109,8 +109,8 @@ pub enum PartitionObject {
     Manifest(u64),
 }
 
-/// Parses a key under a partition's prefix. Returns `None` for a foreign key, which is never
-/// touched.
+/// Parses a key under a partition's prefix. Returns `None` for a key that this crate does not
+/// write; such objects are never deleted.
 pub fn parse_in_partition(key: &str, prefix: &str) -> Option<PartitionObject> {
     let name = key.strip_prefix(prefix)?;
     if let Some(number) = name.strip_prefix("manifest/") {

@@ -1,6 +1,7 @@
 //! All limits of the tier, each with its rationale.
 
-/// Number of entries in a sealed page, and the maximum in a manifest's tail.
+/// Number of entries in a sealed page. A manifest keeps its newest entries inline (its tail), and
+/// moves them to a page when there are this many.
 pub const PAGE_ENTRIES: usize = 1_000;
 
 /// Maximum pages per manifest: a hundred million segments. Bounds the allocation that a damaged
@@ -34,8 +35,8 @@ pub const VERIFY_PIECE_BYTES: u64 = 4 * 1024 * 1024;
 /// Page size of a listing: the maximum that S3 returns.
 pub const LIST_PAGE_SIZE: usize = 1_000;
 
-/// Maximum numbers tried for one manifest. A number is only taken by an attempt whose response was
-/// lost, so this many in a row do not occur.
+/// Maximum number of consecutive manifest numbers tried for one write. A number can only be taken
+/// by an earlier attempt whose response was lost, so this limit is never reached in practice.
 pub const MANIFEST_NUMBERS_TRIED_MAX: u64 = 1_000;
 
 /// Maximum concurrent segment uploads per partition.
@@ -50,38 +51,44 @@ pub const RETRY_MS_MAX: u64 = 30_000;
 /// Minimum interval at which the tier applies a log start moved by delete-records.
 pub const TRIM_INTERVAL_MS: u64 = 60_000;
 
-/// Maximum age, by the local clock, of the last check for a fence and a newer owner when a head is
-/// committed or an object deleted. Also applies to the last check for holds before a deletion. Must
-/// not exceed [`GRACE_MS_MIN`], so that the grace period protects the objects of a hold or an owner
-/// that appeared since.
+/// Maximum age, by the local clock, that the last check for a fence and a newer owner may have when
+/// a head is committed or an object is deleted. It also applies to the last check for holds before
+/// a deletion.
+///
+/// Must not exceed [`GRACE_MS_MIN`]: if a hold or a new owner has appeared since the check, the
+/// objects that it needs are then still within the grace period.
 pub const FENCE_AGE_MS_MAX: u64 = 60_000;
 
-/// Maximum age, by the local clock, of the quorum's last confirmation of a broker's leaderships
-/// when it deletes an object. Must not exceed [`GRACE_MS_MIN`], so that the grace period protects
-/// objects that a new leader has written since.
+/// A broker may delete an object only if the quorum has confirmed, within this time by the local
+/// clock, that the broker still leads its partitions. Must not exceed [`GRACE_MS_MIN`], so that any
+/// object that a new leader has written since is still within the grace period.
 pub const CONFIRMED_AGE_MS_MAX: u64 = 60_000;
 
-/// Number of owner objects kept. More than the processes that could start while a listing lags, so
-/// that no number is reused.
+/// Number of owner objects kept. A new owner takes the number after the highest one listed. This
+/// exceeds the number of processes that could start while a listing is out of date, so the number
+/// of a deleted object is never reused.
 pub const OWNERS_KEPT: u64 = 100;
 
-/// Additional owner objects kept per broker. A process loses the tier when the last owner object
-/// that it read is deleted, and all other brokers may restart between two of its reads.
+/// Additional owner objects kept per broker. A process gives up the tier if the last owner object
+/// that it read has been deleted. All other brokers may restart, each adding an owner object,
+/// between two of its reads.
 pub const OWNERS_KEPT_PER_BROKER: u64 = 4;
 
-/// Time that an adopter waits after writing its fence before it scans the objects: ten times
-/// [`FENCE_AGE_MS_MAX`].
+/// Time that an adopting cluster waits after writing the fence before it scans the objects, so that
+/// the old cluster has seen the fence and stopped: ten times [`FENCE_AGE_MS_MAX`].
 pub const ADOPT_WAIT_MS: u64 = 10 * FENCE_AGE_MS_MAX;
 
 /// Interval between checks for holds. They run even if there is nothing to delete, so that
 /// operators see the holds.
 pub const HOLD_CHECK_INTERVAL_MS: u64 = 60_000;
 
-/// Minimum grace period: longer than any fetch may keep using a head.
+/// Minimum grace period before an unreferenced object is deleted. It is longer than any fetch keeps
+/// reading through a replaced head.
 pub const GRACE_MS_MIN: u64 = 60_000;
 
-/// A record in an object of an older release, in a batch with an unset maximum timestamp, is assumed to be at most this far
-/// ahead of its append time. A time lookup reads this much more data.
+/// Assumed maximum by which a record's timestamp is ahead of its append time. Used only for batches
+/// with an unset maximum timestamp in objects written by older releases: a timestamp lookup starts
+/// scanning this much earlier.
 pub const UNSET_AHEAD_MS_MAX: i64 = 60_000;
 
 /// Bytes that a timestamp lookup reads at one position of an older release's object before it

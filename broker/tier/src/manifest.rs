@@ -33,7 +33,6 @@ pub struct Entry {
     pub base_offset: Offset,
     /// The leader epoch that uploaded it.
     pub leader_epoch: LeaderEpoch,
-    /// Unique to this upload.
     pub upload: Uuid,
     /// The cluster that wrote it.
     pub origin: Uuid,
@@ -49,8 +48,8 @@ pub struct Entry {
     pub crc: u32,
     /// Largest timestamp of its records.
     pub max_timestamp_ms: i64,
-    /// Whether `max_timestamp_ms` includes batches whose own maximum is unset. Older releases
-    /// ignored them.
+    /// Whether `max_timestamp_ms` accounts for batches whose header has no maximum timestamp. Older
+    /// releases ignored such batches.
     pub has_exact_times: bool,
     /// Upper bound on the append time of its records.
     pub latest_append_ms: Option<i64>,
@@ -62,8 +61,9 @@ impl Entry {
         self.segment_bytes + u64::from(self.footer_bytes) + TRAILER_BYTES
     }
 
-    /// Returns the bytes known to belong to the entry's own range. The object may start lower, if
-    /// its segment grew after an earlier upload.
+    /// Returns the size counted for retention: `segment_bytes`, or 0 if the object starts below
+    /// this entry's range. That happens when a segment grew after an earlier upload and was
+    /// uploaded again, so the two objects overlap.
     pub fn counted_bytes(&self) -> u64 {
         bytes_above(self.start, self.base_offset, self.segment_bytes)
     }
@@ -84,7 +84,6 @@ impl Entry {
 pub struct PageRef {
     /// Number of the manifest that it was created for.
     pub number: u64,
-    /// Unique to this page.
     pub upload: Uuid,
     /// The cluster that wrote it.
     pub origin: Uuid,
@@ -92,7 +91,6 @@ pub struct PageRef {
     pub start: Offset,
     /// Offset after the last one that it covers.
     pub end: Offset,
-    /// Number of entries.
     pub entries: u32,
     /// Sum of [`Entry::counted_bytes`] of its entries.
     pub segment_bytes: u64,
@@ -102,8 +100,8 @@ pub struct PageRef {
     pub crc: u32,
     /// Largest timestamp of all records.
     pub max_timestamp_ms: i64,
-    /// Whether `max_timestamp_ms` includes batches whose own maximum is unset. Older releases
-    /// ignored them.
+    /// Whether `max_timestamp_ms` accounts for batches whose header has no maximum timestamp. Older
+    /// releases ignored such batches.
     pub has_exact_times: bool,
     /// Upper bound on the append time of its records.
     pub latest_append_ms: Option<i64>,
@@ -134,7 +132,7 @@ pub struct Manifest {
     pub epochs: Epochs,
     /// Sealed pages, oldest first.
     pub pages: Vec<PageRef>,
-    /// The tail, oldest first.
+    /// The tail: the newest entries, which are not yet in a page. Oldest first.
     pub entries: Vec<Entry>,
 }
 
@@ -164,8 +162,8 @@ impl Manifest {
         }
     }
 
-    /// Creates a successor of this manifest, written by `cluster` under `epoch`. It still has its
-    /// parent's number.
+    /// Creates a successor of this manifest, written by `cluster` under `epoch`. The caller must
+    /// assign its number; until then it has its parent's.
     pub fn child(&self, cluster: Uuid, epoch: LeaderEpoch) -> Manifest {
         Manifest {
             cluster,
@@ -185,8 +183,8 @@ impl Manifest {
         }
     }
 
-    /// Appends an entry that starts at `end`. A later start is allowed only if the manifest is
-    /// empty ([`Manifest::advance`]).
+    /// Appends an entry, which must start at the manifest's `end`. It may start later only if the
+    /// manifest is empty, for example after [`Manifest::advance`].
     pub fn push(&mut self, entry: Entry, epochs: &Epochs) {
         if self.start == self.end && self.pages.is_empty() && self.entries.is_empty() {
             self.start = self.start.max(entry.start);
@@ -251,10 +249,11 @@ impl Manifest {
     }
 }
 
-/// Returns the bytes of a segment at `base` that are known to be above `start`. Returns 0 if it
-/// starts lower, so that retention never deletes too much.
+/// Returns the size to count for retention of a segment with base offset `base`, of which only the
+/// offsets from `start` on are live. If the segment starts below `start`, the live size is unknown;
+/// this returns 0, so that retention never deletes too much.
 pub(crate) fn bytes_above(start: Offset, base: Offset, bytes: u64) -> u64 {
-    if planted::instead(Bug::RetainCountsOverlap, base < start, false) {
+    if planted::substitute(Bug::RetainCountsOverlap, base < start, false) {
         0
     } else {
         bytes

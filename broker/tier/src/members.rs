@@ -1,4 +1,5 @@
-//! The cluster's broker membership according to the local metadata, and its freshness.
+//! The cluster's broker membership according to the local metadata, and how recently the quorum
+//! confirmed it.
 
 use std::collections::BTreeMap;
 
@@ -8,28 +9,30 @@ use uuid::Uuid;
 use crate::error::TierError;
 use crate::limits::{CONFIRMED_AGE_MS_MAX, OWNERS_KEPT, OWNERS_KEPT_PER_BROKER};
 
-/// A broker process that owns a cluster's objects, jointly with the processes of the other brokers.
+/// One broker process as an owner of the cluster's objects. The current processes of all brokers
+/// own the objects jointly.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Owner {
     pub broker: u32,
     /// The broker's registration epoch, which increases with each start on a data directory.
     pub epoch: u64,
-    /// A random id of the process. Two diverged copies of the metadata can assign the same epoch
-    /// twice.
+    /// A random id of the process. The epoch alone does not identify a process, because two
+    /// diverged copies of the metadata can assign the same epoch.
     pub process: Uuid,
 }
 
 /// The brokers of a cluster, as seen by one of them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Members {
-    /// Local monotonic time at which the local metadata was last known to be up to date with the
-    /// quorum, with this process as the registered broker.
+    /// The latest local monotonic time at which the quorum confirmed that the local metadata was up
+    /// to date and that this process was the registered broker.
     pub confirmed_ms: u64,
     /// Revision of the metadata. A broker's epoch is the revision of its registration.
     pub revision: u64,
     /// The registration epoch of each broker.
     pub epochs: BTreeMap<u32, u64>,
-    /// Lower ids without an epoch belong to retired brokers.
+    /// The next broker id to be allocated. A lower id that is missing from `epochs` belongs to a
+    /// retired broker.
     pub next_broker: u32,
 }
 
@@ -44,7 +47,8 @@ impl Members {
         }
     }
 
-    /// Checks that the quorum has recently confirmed this broker's leaderships.
+    /// Checks that the quorum has confirmed the local metadata recently enough for this broker to
+    /// act as the leader of its partitions.
     pub(crate) fn check_confirmed(&self, now_ms: u64) -> Result<(), TierError> {
         let unconfirmed_ms = now_ms.saturating_sub(self.confirmed_ms);
         if unconfirmed_ms <= CONFIRMED_AGE_MS_MAX {
@@ -54,9 +58,12 @@ impl Members {
         }
     }
 
-    /// Checks that another broker's process can belong to this cluster's history. An epoch that the
-    /// local metadata has passed without assigning it comes from a diverged copy. A retired
-    /// broker's epochs are forgotten, so its owner objects prove nothing.
+    /// Checks that another broker's process is consistent with the local metadata.
+    ///
+    /// An epoch is the revision of a registration. If the local metadata has reached that revision
+    /// but has only an older registration for the broker, the process was registered in a diverged
+    /// copy of the metadata. Owners of retired brokers are always accepted, because the metadata no
+    /// longer has their epochs to compare with.
     pub(crate) fn check(&self, other: Owner) -> Result<(), TierError> {
         let Owner { broker, epoch, .. } = other;
         let registered = match self.epochs.get(&broker) {
@@ -64,7 +71,7 @@ impl Members {
             None if broker < self.next_broker => return Ok(()),
             None => 0,
         };
-        if planted::instead(Bug::OwnerOfAnyHistory, epoch <= registered, true) {
+        if planted::substitute(Bug::OwnerOfAnyHistory, epoch <= registered, true) {
             return Ok(());
         }
         if epoch > self.revision {

@@ -23,7 +23,7 @@ pub struct IndexEntry {
     pub relative_offset: u32,
     /// Byte position of the batch.
     pub position: u32,
-    /// Largest timestamp before the batch.
+    /// Largest timestamp of all earlier batches in the segment.
     pub max_before_ms: i64,
 }
 
@@ -39,16 +39,16 @@ impl IndexEntry {
 /// The metadata and index stored at the end of a segment object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Footer {
-    /// The cluster that wrote it.
+    /// The cluster that wrote the object.
     pub cluster: Uuid,
     pub key: PartitionKey,
     /// Offset of the first record.
     pub base_offset: Offset,
     /// Offset after the last record.
     pub end_offset: Offset,
-    /// The leader epoch that uploaded it.
+    /// The leader epoch in which the object was uploaded.
     pub leader_epoch: LeaderEpoch,
-    /// Epochs of its batches.
+    /// The leader epochs of the segment's batches.
     pub epochs: Epochs,
     /// The sparse index, in order.
     pub index: Vec<IndexEntry>,
@@ -58,7 +58,7 @@ pub struct Footer {
     pub append_markers: Vec<(Offset, i64)>,
     /// Upper bound on the append time of its records.
     pub latest_append_ms: Option<i64>,
-    /// The producer snapshot at its end, if the log had one.
+    /// The producer state snapshot at the end of the segment, if the log had one.
     pub producers: Option<Vec<u8>>,
 }
 

@@ -1,9 +1,12 @@
-//! Ownership of a cluster's objects: for each broker, the process that most recently took it. A
-//! process on an abandoned node, or one whose data directory was copied, thus learns from the store
-//! alone that it has been replaced, and stops writing and deleting.
+//! Ownership of a cluster's objects.
 //!
-//! Each new owner takes the next number with a put-if-absent. Numbers have no gaps except where old
-//! ones were deleted, so checking for a newer owner reads one key and never depends on a listing.
+//! For each broker, the owner is the process that most recently wrote an owner object. A process on
+//! an abandoned node, or one whose data directory was copied, can thus learn from the store alone
+//! that it has been replaced, and then stops writing and deleting.
+//!
+//! Owner objects are numbered, and each new owner claims the next number with a put-if-absent. The
+//! numbers have no gaps, except that old objects are deleted. Checking for a newer owner therefore
+//! reads one key and never depends on a listing.
 
 use std::collections::BTreeMap;
 
@@ -18,10 +21,12 @@ use crate::tier::Tier;
 use crate::{frame, keys, wire};
 
 const OWNER: [u8; 4] = *b"HWTN";
-/// An object lists every broker, in under 64 bytes each, and a cluster has at most 10,000.
+/// Maximum size of an owner object. It lists every broker in under 64 bytes each, and a cluster has
+/// at most 10,000 brokers.
 const OWNER_BYTES_MAX: u64 = 1 << 20;
 
-/// The contents of an owner object: its writer, and the other brokers' owners at that time.
+/// The contents of an owner object: the process that wrote it, and the owning processes of the
+/// other brokers at that time.
 #[derive(Clone, Debug)]
 pub(crate) struct OwnerRecord {
     pub(crate) owner: Owner,
@@ -31,7 +36,8 @@ pub(crate) struct OwnerRecord {
 /// The contents found under an owner number.
 enum OwnerSlot {
     Empty,
-    /// A corrupt object. Its writer failed to verify it and took another number.
+    /// A corrupt object. The process that wrote it noticed this when reading it back, and claimed
+    /// another number instead.
     FailedAttempt,
     Record(OwnerRecord),
 }
@@ -55,8 +61,9 @@ impl Ownership {
         }
     }
 
-    /// Succeeds the last owner, unless that was started after this process or belongs to a later
-    /// history. Keeps the peers that are still registered.
+    /// Takes over from the most recent owner record, keeping those of its peers that are still
+    /// registered. Fails if the record names a newer process of this broker, or a process of
+    /// another broker that is inconsistent with the local metadata.
     fn take_over_from(&mut self, last: &OwnerRecord, members: &Members) -> Result<(), TierError> {
         self.peers.clear();
         for &other in last.peers.iter().chain([&last.owner]) {
@@ -65,7 +72,7 @@ impl Ownership {
                 if members.is_registered(other) {
                     self.peers.insert(other.broker, other);
                 }
-            } else if planted::instead(
+            } else if planted::substitute(
                 Bug::OwnerOfAnyEpoch,
                 other.epoch > self.own_process.epoch,
                 false,
@@ -76,10 +83,10 @@ impl Ownership {
         Ok(())
     }
 
-    /// Accepts a newer owner as a peer. Fails if it replaces this process.
+    /// Records a newer owner as a peer. Fails if that owner replaces this process.
     fn add_peer(&mut self, other: Owner, members: &Members) -> Result<(), TierError> {
         if other.process == self.own_process.process {
-            // Our own attempt, whose response was lost.
+            // This process wrote the object itself, in an attempt whose response was lost.
             return Ok(());
         }
         if other.broker == self.own_process.broker {
@@ -87,7 +94,8 @@ impl Ownership {
         }
         members.check(other)?;
         let previous = self.peers.insert(other.broker, other);
-        // The same epoch for two processes means that the history has diverged.
+        // Two processes of one broker can only have the same epoch if copies of the metadata have
+        // diverged.
         if previous.is_some_and(|previous| previous.epoch == other.epoch && previous != other) {
             Err(TierError::Superseded)
         } else {
@@ -107,11 +115,11 @@ impl Ownership {
 impl Tier {
     /// Takes ownership of the cluster's objects from the same broker's previous process, which
     /// stops within [`FENCE_AGE_MS_MAX`](crate::limits::FENCE_AGE_MS_MAX). Other brokers are
-    /// unaffected. Each call takes a new number.
+    /// unaffected. Each call claims a new owner number.
     ///
     /// # Errors
-    /// [`TierError::Superseded`] if a process with a higher epoch, or from a later history, already
-    /// owns them.
+    /// [`TierError::Superseded`] if the objects are already owned by a process with a higher epoch,
+    /// or by one from a diverged copy of the metadata.
     pub(crate) async fn take_over(
         &self,
         own_process: Owner,
@@ -156,11 +164,15 @@ impl Tier {
         })
     }
 
-    /// Checks the owners that have appeared since the last check.
+    /// Checks the owner objects that have appeared since the last check.
     ///
     /// # Errors
-    /// [`TierError::Superseded`] if one of them replaces this process, or if the last number that
-    /// it saw has been deleted. Numbers are deleted in order, so that one is checked last.
+    /// [`TierError::Superseded`] if one of them replaces this process, or if the last owner object
+    /// that this process saw has been deleted.
+    ///
+    /// A missing next object could mean that there is no newer owner, or that the newer object has
+    /// already been pruned. Objects are pruned in ascending order, so finding the last seen object
+    /// afterwards rules out the second case.
     pub(crate) async fn check_newer_owners(
         &self,
         mut ownership: Ownership,
@@ -202,8 +214,9 @@ impl Tier {
         }
     }
 
-    /// Deletes long-superseded owner objects in ascending order. Otherwise an owner whose object
-    /// remains could mistake a deleted successor for none. The next owner retries failed deletions.
+    /// Deletes old owner objects in ascending order, and stops at the first failure. If an object
+    /// outlived its successor, the process that wrote it could wrongly conclude that there is no
+    /// newer owner. The next owner retries failed deletions.
     async fn prune_owners(&self, listed: &[u64], number: u64, kept: u64) {
         let is_old = |old: &&u64| old.saturating_add(kept) <= number;
         for &old in listed.iter().filter(is_old) {
@@ -236,7 +249,7 @@ fn decode(bytes: &[u8]) -> Result<OwnerRecord, String> {
     })
 }
 
-/// Single-broker releases wrote only the epoch. That broker had id 1.
+/// Decodes an owner. Single-broker releases wrote only the epoch, and their broker always had id 1.
 fn from_wire(message: &wire::Owner) -> Result<Owner, String> {
     let is_legacy = message.broker == 0;
     Ok(Owner {

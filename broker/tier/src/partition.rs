@@ -2,8 +2,8 @@
 //! no I/O.
 //!
 //! [`Partition::plan`] takes the log, the head and the time and returns actions. The driver
-//! executes them and reports the results. Nothing here blocks, and the next plan can start from a
-//! crash between any two steps, because the durable state is in the head and the log.
+//! executes them and reports the results. Nothing here blocks. All durable state is in the head and
+//! the log, so planning can resume after a crash between any two steps.
 
 #[cfg(test)]
 mod tests;
@@ -30,7 +30,6 @@ pub struct LogState {
     pub log_start: Offset,
     /// First offset on the local disk.
     pub local_start: Offset,
-    /// High watermark.
     pub committed: Offset,
     /// Sealed local segments that end at or below both high watermark and synced end, oldest first.
     pub sealed: Vec<SealedSegment>,
@@ -58,10 +57,10 @@ pub struct Policy {
 }
 
 impl Policy {
-    /// Returns how long a new leader deletes nothing. It does not know the heads from before its
-    /// leadership, which may still be in use by readers.
+    /// Returns how long a new leader waits before its first garbage collection. It does not know
+    /// the heads from before it became leader, and readers may still be using their objects.
     fn first_grace_ms(&self) -> u64 {
-        planted::instead(Bug::SweepAtOnce, self.grace_ms, 0)
+        planted::substitute(Bug::SweepAtOnce, self.grace_ms, 0)
     }
 }
 
@@ -123,14 +122,15 @@ pub struct Partition {
     head: Option<Head>,
     /// Monotonic time at which this leadership started.
     leader_since_ms: u64,
-    /// Numbers of replaced heads, each with the time until which its objects must be kept.
+    /// Numbers of heads that have been replaced, each with the monotonic time until which that
+    /// head's objects must be kept.
     replaced: VecDeque<(u64, u64)>,
     /// Contiguous uploads, keyed by the first offset that each serves.
     uploads: BTreeMap<Offset, Upload>,
     /// The pages that the manifest in flight may reference; `None` if there is no such manifest.
     writing: Option<Vec<Uuid>>,
-    /// Pages of abandoned manifests. One of those may still become the head, until the head
-    /// changes.
+    /// Pages of manifests whose commit was rejected or abandoned. Such a commit may still take
+    /// effect until the head changes, so the pages must not be garbage collected before then.
     abandoned_pages: Vec<Uuid>,
     retaining: bool,
     gc_running: bool,
@@ -209,8 +209,8 @@ impl Partition {
         self.last_error.as_ref()
     }
 
-    /// Returns whether another cluster, or another process of this one, has taken ownership of the
-    /// objects.
+    /// Returns whether another cluster, or another process of this cluster, has taken ownership of
+    /// the objects.
     pub fn is_fenced(&self) -> bool {
         self.fenced
     }
@@ -247,7 +247,8 @@ impl Partition {
         actions
     }
 
-    /// Applies the metadata's head, and drops the uploads that it includes or has made obsolete.
+    /// Adopts the head from the metadata, and drops the uploads that the new head includes or has
+    /// made obsolete.
     fn update_head(&mut self, head: Option<Head>, policy: &Policy, now: Now) {
         self.replaced
             .retain(|&(_, until_ms)| until_ms > now.monotonic_ms);
@@ -255,7 +256,7 @@ impl Partition {
             return;
         }
         if let Some(old) = self.head {
-            let grace_ms = planted::instead(Bug::SweepForgetsReplaced, policy.grace_ms, 0);
+            let grace_ms = planted::substitute(Bug::SweepForgetsReplaced, policy.grace_ms, 0);
             let until_ms = now.monotonic_ms + grace_ms;
             self.replaced.push_back((old.number, until_ms));
             let moved = head.is_some_and(|head| head.start > old.start);
@@ -292,13 +293,14 @@ impl Partition {
             }
             let start = match next {
                 Some(next) if segment.base_offset <= next => next,
-                // There is a gap of deleted records. Skip it only once all earlier uploads are
-                // committed, so that ranges stay contiguous.
+                // Records between the tier's end and this segment have been deleted. Skip the gap
+                // only once all earlier uploads are committed, so that the pending uploads stay
+                // contiguous.
                 Some(_) if !self.uploads.is_empty() || segment.base_offset > log.log_start => break,
                 _ => segment.base_offset,
             };
             let base = segment.base_offset;
-            let id = planted::instead(
+            let id = planted::substitute(
                 Bug::ReuseUpload,
                 new_uuid(),
                 Uuid::from_u64_pair(1, base.get()),
@@ -332,7 +334,7 @@ impl Partition {
             return;
         }
         let is_next =
-            |upload: &&Upload| planted::instead(Bug::ManifestGap, upload.result.is_some(), true);
+            |upload: &&Upload| planted::substitute(Bug::ManifestGap, upload.result.is_some(), true);
         let ready = self.uploads.values().take_while(is_next);
         let uploaded: Vec<Uploaded> = ready.filter_map(|upload| upload.result.clone()).collect();
         let trims = self.head.is_some_and(|head| {
@@ -351,7 +353,7 @@ impl Partition {
             uploaded,
             page: new_uuid(),
         };
-        let pages = planted::instead(Bug::SweepForgetsPages, job.pages().collect(), Vec::new());
+        let pages = planted::substitute(Bug::SweepForgetsPages, job.pages().collect(), Vec::new());
         self.writing = Some(pages);
         self.trim_at_ms = now.monotonic_ms + TRIM_INTERVAL_MS;
         actions.push(Action::Write(job));
@@ -397,7 +399,8 @@ impl Partition {
         new_uuid: &mut dyn FnMut() -> Uuid,
         actions: &mut Vec<Action>,
     ) {
-        // Without a head, nothing is known to be garbage: the metadata may have lost it.
+        // Without a head, no object is known to be garbage. The metadata may have lost the head,
+        // and the objects could still be needed.
         let Some(head) = self.head else { return };
         let leader_for_ms = now.monotonic_ms.saturating_sub(self.leader_since_ms);
         let is_new = leader_for_ms < policy.first_grace_ms();
@@ -408,7 +411,7 @@ impl Partition {
         self.gc_at_ms = now.monotonic_ms + policy.gc_interval_ms;
         let replaced = self.replaced.iter().map(|&(number, _)| number);
         let uploads = self.uploads.values();
-        let uploads = planted::instead(Bug::SweepForgetsUploads, uploads, Default::default());
+        let uploads = planted::substitute(Bug::SweepForgetsUploads, uploads, Default::default());
         let pages = self
             .writing
             .iter()
@@ -446,7 +449,8 @@ impl Partition {
                 }
             }
             Err(error) => {
-                // Any object that it wrote is garbage. The later uploads are planned again.
+                // Any object that the failed upload wrote is now garbage. Drop this upload and all
+                // later ones, so that they are planned again.
                 self.uploads.split_off(&job.start);
                 self.record_failure(&error, now, jitter);
             }
@@ -475,18 +479,19 @@ impl Partition {
         }
     }
 
-    /// Records that a proposal was accepted, rejected or abandoned. An accepted head arrives with
-    /// the next plan.
+    /// Records that a proposed head was accepted, rejected or abandoned. An accepted head is passed
+    /// in with the next call to `plan`.
     pub fn on_commit_result(&mut self, rejected: Option<&str>, now: Now, jitter: u64) {
         let pages = self.writing.take();
         match rejected {
             None => self.record_success(),
             Some(reason) => {
                 self.abandoned_pages.extend(pages.into_iter().flatten());
-                // Drop all uploads. If the head differs from the expected one, finished uploads may
-                // not continue it, and those in flight would follow a gap.
+                // Drop all uploads. If the current head differs from the expected one, the finished
+                // uploads may not start where it ends, and keeping only the uploads in flight would
+                // leave a gap before them.
                 self.uploads.retain(|_, upload| {
-                    planted::instead(Bug::RejectedLeavesGap, false, upload.result.is_none())
+                    planted::substitute(Bug::RejectedLeavesGap, false, upload.result.is_none())
                 });
                 let failure = Failure {
                     reason: reason.to_owned(),

@@ -28,7 +28,8 @@ pub struct RetainJob {
     pub log_start: Offset,
     /// First offset on the local disk.
     pub local_start: Offset,
-    /// Sealed local segments, oldest first. Those also in the tier are counted there.
+    /// Sealed local segments, oldest first. A segment that is also in the tier is counted only
+    /// once, as tiered data.
     pub sealed: Vec<SealedSegment>,
     /// Bytes of the segments after those in `sealed`.
     pub active_bytes: u64,
@@ -47,9 +48,10 @@ struct RetentionUnit {
 }
 
 impl RetainJob {
-    /// Returns the unsealed bytes, or 0 if the tier overlaps them. That happens when a restart
-    /// makes an uploaded segment active again because none follows it, or before a new leader's
-    /// high watermark has caught up.
+    /// Returns the size of the unsealed segments, or 0 if the tier already covers part of them, so
+    /// that no bytes are counted twice. That happens when a restart makes an uploaded segment
+    /// active again because no segment follows it, or before a new leader's high watermark has
+    /// caught up.
     fn active_bytes(&self, tier_end: Offset) -> u64 {
         let base = self
             .sealed
@@ -60,8 +62,8 @@ impl RetainJob {
 }
 
 impl Tier {
-    /// Returns the new log start, if retention moves it. Reads the manifest, and at most one partly
-    /// deletable page.
+    /// Returns the new log start, if retention moves it. Reads the manifest, and at most one page:
+    /// the one whose entries may be only partly deletable.
     pub async fn retain(&self, job: &RetainJob) -> Result<Option<Offset>, TierError> {
         if job.retention == Retention::default() {
             return Ok(None);
@@ -85,8 +87,8 @@ impl Tier {
             }));
         }
         let tier_end = job.head.map_or(Offset::ZERO, |head| head.end);
-        // Count data that is in both places only in the tier.
-        let counted_end = planted::instead(Bug::RetainCountsTwice, tier_end, Offset::ZERO);
+        // Data that is both on the local disk and in the tier is counted only as tiered.
+        let counted_end = planted::substitute(Bug::RetainCountsTwice, tier_end, Offset::ZERO);
         let local = job
             .sealed
             .iter()
@@ -120,7 +122,7 @@ impl Tier {
             // The page was counted in full, so subtract its already deleted entries.
             let deleted = entries.iter().filter(|entry| entry.end <= from);
             let deleted_bytes: u64 = deleted.map(Entry::counted_bytes).sum();
-            let deleted_bytes = planted::instead(Bug::RetainCountsGone, deleted_bytes, 0);
+            let deleted_bytes = planted::substitute(Bug::RetainCountsGone, deleted_bytes, 0);
             let remaining_bytes = remaining_bytes.saturating_sub(deleted_bytes);
             start = deletable_prefix(&units, remaining_bytes, job).0.or(start);
         }

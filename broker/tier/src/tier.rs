@@ -18,8 +18,8 @@ use crate::manifest::{Entry, Manifest, PageRef, decode_page};
 use crate::object::Footer;
 use crate::store::{Store, StoreError};
 
-/// Fraction of a cache reserved for entries that were hit again. Consumers read sequentially, so
-/// few entries are.
+/// Fraction of a cache reserved for entries that have been hit more than once. It is small because
+/// consumers read sequentially, so most entries are used only once.
 const HOT_SHARE: f64 = 0.25;
 
 /// A deterministic hasher: eviction must be the same in every simulator run of a seed.
@@ -95,11 +95,12 @@ where
     V: Clone,
     W: Weighter<K, V> + Clone,
 {
-    // Use one shard, so that the limit is global and a large item always fits.
+    // Use a single cache shard, so that the capacity is not split between shards and a large item
+    // always fits.
     let options = OptionsBuilder::new()
         .shards(1)
-        // Prefetched chunks must stay until they are read. By default, this cache reserves only 3%
-        // of its capacity for entries used once.
+        // Prefetched chunks must stay cached until they are read. The library's default leaves only
+        // 3% of the capacity for such entries, which have not been hit yet.
         .hot_allocation(HOT_SHARE)
         .estimated_items_capacity((capacity_bytes / item_bytes).max(1) as usize)
         .weight_capacity(capacity_bytes)

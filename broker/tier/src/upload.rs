@@ -1,4 +1,5 @@
-//! Steps 1 and 2 of an upload: writes a local segment as an object, and reads it back.
+//! The first two steps of an upload: writes a local segment as an object, then reads it back to
+//! verify it. Committing it to a manifest is a separate step.
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -16,7 +17,7 @@ use crate::object::{Footer, Indexer, Trailer};
 use crate::store::{ObjectWriter, StoreError};
 use crate::tier::Tier;
 
-/// Number of pieces read back concurrently.
+/// Number of byte ranges that are read concurrently while verifying an object.
 const VERIFY_CONCURRENCY: usize = 4;
 
 /// A segment to be uploaded.
@@ -29,7 +30,8 @@ pub struct UploadJob {
     pub base_offset: Offset,
     /// Offset after its last record.
     pub end_offset: Offset,
-    /// First offset that the object will serve.
+    /// First offset that the object will serve. It can be after `base_offset`, in which case the
+    /// earlier records are stored but not served from this object.
     pub start: Offset,
     /// A fresh UUID for the object's key.
     pub upload: Uuid,
@@ -49,9 +51,9 @@ pub trait SegmentSource: Send {
 /// An uploaded and verified object that no manifest references yet.
 #[derive(Clone, Debug)]
 pub struct Uploaded {
-    /// Its future manifest entry.
+    /// The entry to add to the manifest for this object.
     pub entry: Entry,
-    /// Epochs of its batches.
+    /// The leader epochs of the object's batches.
     pub epochs: Epochs,
 }
 
@@ -113,7 +115,8 @@ impl Tier {
         };
         let mut frame = footer.encode();
         if frame.len() as u64 > FOOTER_BYTES_MAX {
-            // The snapshot is derived: a restore can rebuild it from the batches.
+            // Drop the producer state snapshot to make the footer fit. It is derived data, which a
+            // restore can rebuild from the batches.
             footer.producers = None;
             frame = footer.encode();
         }
@@ -141,7 +144,7 @@ impl Tier {
             latest_append_ms: footer.latest_append_ms,
         };
         let verified = self.verify_object(job.key, &entry).await;
-        planted::instead(Bug::SkipVerify, verified, Ok(()))?;
+        planted::substitute(Bug::SkipVerify, verified, Ok(()))?;
         Ok(Uploaded { entry, epochs })
     }
 

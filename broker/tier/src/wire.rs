@@ -23,8 +23,8 @@ pub(crate) fn epochs(epochs: &Epochs) -> Vec<Epoch> {
     epochs.entries().iter().map(epoch).collect()
 }
 
-/// Converts epochs from their wire form. Like the other decoders here, describes the problem on
-/// failure.
+/// Converts epochs from their wire form. As with the other decoders here, the error is a phrase
+/// that follows the object's name, such as "has an invalid id".
 pub(crate) fn read_epochs(epochs: &[Epoch]) -> Result<Epochs, String> {
     let pair = |epoch: &Epoch| Ok((LeaderEpoch(epoch.epoch), offset(epoch.start)?));
     let pairs = epochs

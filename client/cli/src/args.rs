@@ -141,7 +141,8 @@ fn plugin() -> clap::Command {
     expand_paths(Plugin::command()).mut_args(|arg| for_kubernetes(arg.clone()).unwrap_or(arg))
 }
 
-/// Expands `~` in every path argument. Shells do not in `--flag=~/x` or inside quotes.
+/// Expands `~` in every path argument, because shells do not expand it in `--flag=~/x` or inside
+/// quotes.
 fn expand_paths(command: clap::Command) -> clap::Command {
     let expand = |arg: Arg| {
         if arg.get_value_parser().type_id() == TypeId::of::<PathBuf>() {
@@ -159,7 +160,8 @@ fn for_kubernetes(arg: Arg) -> Option<Arg> {
         "namespace" => {
             Some(arg.help("Namespace in Kubernetes [default: that of the kubeconfig's context]"))
         }
-        // These flags are rejected: --kube-context selects the Kubernetes cluster.
+        // Hidden because the Kubernetes commands reject these flags. They select the Kubernetes
+        // cluster with `--kube-context`.
         "endpoint" | "context" => Some(arg.hide(true)),
         _ => None,
     }

@@ -1,4 +1,5 @@
-//! The part of the cluster that a report covers.
+//! Tracks how much of the cluster a report covers: which broker compiled it, whether it may be
+//! stale, and which brokers did not respond.
 
 use headwater_client::Admin;
 use headwater_client::types::{GetClusterResponse, UnansweredBroker};
@@ -12,14 +13,16 @@ use crate::session::Session;
 /// Placeholder for a number that no broker reported.
 const UNKNOWN: &str = "?";
 
-/// The source of a report, and its gaps.
+/// The broker that a report came from, and the ways in which the report may be incomplete.
 #[derive(Debug, Default, Serialize)]
 pub(crate) struct Coverage {
     /// The broker that compiled the report.
     pub(crate) answered_by: i32,
-    /// True if that broker has lost contact with the quorum.
+    /// True if the reporting broker cannot reach the metadata quorum, so the report may be out of
+    /// date.
     pub(crate) stale: bool,
-    /// True if that broker has peers but is too old to report on them.
+    /// True if the cluster has several brokers, but the reporting broker runs an older version that
+    /// reports only on itself.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) single_broker: bool,
     unanswered: Vec<Unanswered>,
@@ -40,7 +43,8 @@ struct Report<'a, A> {
 }
 
 impl Session {
-    /// Connects for a report, preferring a broker that is in contact with the quorum.
+    /// Connects to a broker that will compile a cluster-wide report, preferring one that can reach
+    /// the metadata quorum.
     pub(crate) async fn reporter(&self, action: &str) -> Outcome<(Admin, Target, Coverage)> {
         let (admin, target) = self.admin(action).await?;
         let reporter = admin.reporter().await;
@@ -59,7 +63,8 @@ impl Coverage {
         }
     }
 
-    /// Adjusts the coverage for a report that any single broker can serve from its metadata.
+    /// Adjusts the coverage for a report that is built from metadata alone. Every broker has the
+    /// metadata of the whole cluster, so the `single_broker` limitation does not apply.
     pub(crate) fn for_metadata(mut self) -> Coverage {
         self.single_broker = false;
         self
@@ -76,8 +81,8 @@ impl Coverage {
         !self.stale && !self.single_broker && self.unanswered.is_empty()
     }
 
-    /// Prints a report with its gaps: as fields of a document, below a table, or on stderr for a
-    /// list of names.
+    /// Prints a report together with its coverage gaps. The gaps appear as extra fields in
+    /// structured output, as lines below a table, or on stderr with `-o name`.
     pub(crate) fn print(
         &self,
         session: &Session,

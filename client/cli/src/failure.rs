@@ -100,7 +100,8 @@ impl Failure {
 const BROKEN_PIPE: &str = "broken pipe";
 
 impl From<std::io::Error> for Failure {
-    /// For errors writing to stdout. File errors are converted where the path is known.
+    /// Converts an error from writing to stdout. File errors must not use this conversion: callers
+    /// convert them where the path is known.
     fn from(error: std::io::Error) -> Failure {
         if error.kind() == std::io::ErrorKind::BrokenPipe {
             return Failure::new(BROKEN_PIPE);
@@ -138,7 +139,7 @@ fn exit_code(error: &Error) -> Exit {
 fn remedy(error: &Error, reason: &str) -> Option<String> {
     let detail = |name: &str| error.broker().and_then(|broker| broker.metadata.get(name));
     let reason = match error {
-        // Use the error that blocked delivery until the timeout.
+        // A delivery timeout caused by a full disk gets the remedy for the full disk.
         Error::DeliveryTimeout { cause, .. } if cause.contains("(STORAGE_FULL)") => "STORAGE_FULL",
         _ => reason,
     };

@@ -119,7 +119,7 @@ impl From<Context> for StoredContext {
 pub(crate) mod tests {
     use super::*;
 
-    /// A context of a Cluster.
+    /// Returns a sample context that refers to a Cluster in Kubernetes.
     pub(crate) fn demo() -> Context {
         Context {
             name: "demo".to_owned(),

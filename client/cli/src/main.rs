@@ -45,7 +45,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 type Main = fn() -> ExitCode;
 
-/// The other programs in this binary, keyed by the prefix of the name it is invoked by.
+/// The other programs in this binary. A program runs if the name by which the binary was invoked
+/// starts with its key.
 const PROGRAMS: &[(&str, Main)] = &[
     #[cfg(feature = "embedded")]
     ("headwater-broker", headwater_broker::program::main),
@@ -76,8 +77,9 @@ fn command_line() -> ExitCode {
         }
     };
     let outcome = runtime.block_on(run(command, &session));
-    // Leak the runtime: threads blocked on stdin or on a quorum must neither delay the exit nor
-    // lose the runtime's timers.
+    // Leak the runtime instead of dropping it. Dropping it would wait for threads that are blocked
+    // on stdin or on the metadata quorum, and would shut down the timers that those threads still
+    // use.
     std::mem::forget(runtime);
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
@@ -128,13 +130,15 @@ async fn interruptible<T>(command: impl Future<Output = Outcome<T>>) -> Outcome<
 /// `warn`.
 fn init_logging(verbose: u8) {
     let default = match verbose {
-        // API server errors are already reported by the `Failure`.
+        // Silence the Kubernetes client's logs, because the command already reports API server
+        // errors as a `Failure`.
         0 | 1 => "warn,kube_client=off,rustls_platform_verifier=off",
         _ => "info,headwater_client=debug,headwater_broker=debug",
     };
     let filter = tracing_subscriber::EnvFilter::try_from_env("HEADWATER_LOG")
         .unwrap_or_else(|_| default.into())
-        // `reqsign` logs the contents of credentials that it cannot parse.
+        // Always silence `reqsign`, because it logs the contents of credentials that it cannot
+        // parse.
         .add_directive("reqsign=off".parse().expect("a directive"));
     tracing_subscriber::fmt()
         .with_env_filter(filter)

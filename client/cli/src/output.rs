@@ -18,7 +18,7 @@ pub(crate) enum Format {
     Table,
     /// One JSON document; field names are the API's.
     Json,
-    /// The same as YAML.
+    /// The same document in YAML.
     Yaml,
     /// Names only, one per line.
     Name,

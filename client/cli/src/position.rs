@@ -38,8 +38,8 @@ pub(crate) enum EndPosition {
 }
 
 impl StartPosition {
-    /// Converts to the SDK's position. `Last` is requested from each partition and trimmed
-    /// afterwards.
+    /// Converts to the SDK's position. For `Last`, the newest N records are requested from each
+    /// partition, and the caller trims the combined result to N.
     pub(crate) fn position(self) -> Position {
         match self {
             StartPosition::Begin => Position::Earliest,

@@ -55,8 +55,8 @@ impl Session {
             Ok(Contexts::default())
         };
         let env = Selection::from_env();
-        // Without a home directory there are no contexts, which is an error only if one is
-        // requested.
+        // Without a home directory the contexts file cannot be located. That is an error only if a
+        // context was requested.
         let needs_context = self.flags.context.is_some() || env.context.is_some();
         let contexts = match contexts {
             Err(failure) if needs_context || Contexts::path().is_ok() => return Err(failure),
@@ -65,23 +65,27 @@ impl Session {
         Target::resolve(&self.flags, &env, &contexts)
     }
 
-    /// Namespace from the flags alone, for `context add` and `k8s`.
+    /// Returns the value of `--namespace`, ignoring the environment and the context. Used by
+    /// `context add` and `k8s`.
     pub(crate) fn namespace_flag(&self) -> Option<&str> {
         self.flags.namespace.as_deref()
     }
 
-    /// Endpoint from the flags alone, for `context add`.
+    /// Returns the value of `--endpoint`, ignoring the environment and the context. Used by
+    /// `context add`.
     pub(crate) fn endpoint_flag(&self) -> Option<&str> {
         self.flags.endpoint.as_deref()
     }
 
-    /// Context from the flags alone, for commands that reject it.
+    /// Returns the value of `--context`, ignoring the environment. Used by commands that reject the
+    /// flag.
     #[cfg(feature = "kubernetes")]
     pub(crate) fn context_flag(&self) -> Option<&str> {
         self.flags.context.as_deref()
     }
 
-    /// Returns the address to connect to: the cluster's own, or the local end of a tunnel.
+    /// Returns the address to connect to: the configured endpoint, or the local end of a tunnel for
+    /// a Cluster in Kubernetes.
     pub(crate) async fn endpoint(&self, location: &Location) -> Outcome<String> {
         match location {
             Location::Endpoint(endpoint) => Ok(endpoint.clone()),

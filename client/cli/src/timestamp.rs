@@ -31,7 +31,8 @@ pub(crate) fn parse_timestamp(text: &str, now: Timestamp, zone: &TimeZone) -> Re
         return from_digits(text, zone);
     }
     let today_in = |zone: &TimeZone| now.to_zoned(zone.clone()).date();
-    // Times with an offset or a zone come first: the civil parsers would ignore both.
+    // Try the formats with an offset or a zone first, because jiff's `civil` (local time) parsers
+    // would accept them and ignore both.
     if let Some(instant) = parse_instant(text)? {
         return Ok(instant.as_millisecond());
     }
@@ -101,7 +102,8 @@ fn parse_time_of_day(
     text: &str,
     today_in: impl Fn(&TimeZone) -> civil::Date,
 ) -> Result<Option<Timestamp>, String> {
-    // Without one of these characters, the month `2013-01` would parse as 20:13 at offset -01.
+    // Require one of these characters. Otherwise the month `2013-01` would parse as the time 20:13
+    // at offset -01.
     if !text.contains([':', '[', 'T', 't']) {
         return Ok(None);
     }
@@ -141,7 +143,8 @@ fn resolve(pieces: &Pieces<'_>, zone: &TimeZone) -> Result<Timestamp, String> {
     };
     let civil = pieces.date().to_datetime(time);
     let written = pieces.to_numeric_offset();
-    // `Z` and `-00:00` state the instant, and nothing about the zone's offset.
+    // `Z` and `-00:00` mean that the time is in UTC. They make no claim about the zone's offset, so
+    // they are not compared with it.
     let is_instant = pieces.offset().is_some_and(|offset| match offset {
         PiecesOffset::Numeric(number) => number.is_negative() && number.offset().seconds() == 0,
         _ => true,
@@ -237,7 +240,7 @@ mod tests {
             "18:00[Europe/Paris]",
             "T1800[Europe/Paris]",
             "18:00+01:00",
-            // Already 2 January there.
+            // In Tokyo it is already 2 January, so "today" is a different date.
             "02:00[Asia/Tokyo]",
         ] {
             assert_eq!(parse(text), Ok(NOON_IN_NEW_YORK_MS), "{text}");

@@ -158,7 +158,8 @@ impl Ui {
             .fix("add --yes to the same command"));
         }
         let mut stderr = std::io::stderr();
-        // Ignore write errors: the read below decides the outcome.
+        // Errors in writing the prompt are ignored: only the reply that is read below determines
+        // the outcome.
         let _ = write!(stderr, "{} {prompt} [y/N] ", self.err.yellow("?"));
         let _ = stderr.flush();
         let mut reply = String::new();

@@ -70,8 +70,9 @@ impl Admin {
         required(response.plan, "DecommissionBrokerResponse.plan")
     }
 
-    /// Reassigns the replicas of a broker whose disk is lost to `replacement`, or by default to the
-    /// new broker that has taken its place.
+    /// Reassigns the replicas of a broker whose disk is lost to the broker `replacement`. If that
+    /// is `None`, the cluster picks the new broker with the same node name, or else the only empty
+    /// one.
     ///
     /// If the lost disk held the only complete copy of a partition, the request is rejected unless
     /// `accept_loss` is set. With `validate_only`, nothing is changed.

@@ -17,8 +17,8 @@ use crate::types::GetClusterResponse;
 type Reporter = (Admin, GetClusterResponse);
 
 impl Admin {
-    /// Returns an `Admin` connected to a broker that is in contact with the metadata quorum,
-    /// together with that broker's description of the cluster.
+    /// Returns an `Admin` connected to a broker that can reach the metadata quorum, together with
+    /// that broker's description of the cluster. Use it for cluster-wide reports.
     ///
     /// A broker that is partitioned from the others still responds, but from stale metadata. If the
     /// current broker is partitioned, unresponsive, or too old to report on other brokers, this
@@ -54,8 +54,8 @@ impl Admin {
         Ok(better.await.unwrap_or_else(|| (self.clone(), cluster)))
     }
 
-    /// Redirects the bootstrap connection to a broker in the quorum, if its current broker is not.
-    /// Returns whether it did.
+    /// If the bootstrap connection's broker has lost the quorum, redirects the connection to a
+    /// broker that can reach it. Returns whether the connection was redirected.
     pub(crate) async fn leave_isolated_broker(&self) -> bool {
         let Ok((better, _)) = self.reporter().await else {
             return false;
@@ -72,8 +72,9 @@ impl Admin {
         true
     }
 
-    /// Returns the first of `addresses` that responds from within the quorum. `cluster_id` filters
-    /// out other clusters, which an advertised address may reach behind a forwarded port.
+    /// Probes `addresses` concurrently and returns the first broker to respond that can reach the
+    /// quorum. If `cluster_id` is given, brokers of other clusters are ignored: when the client
+    /// connects through a forwarded port, an advertised address may reach a different cluster.
     async fn first_in_quorum(
         &self,
         addresses: &BTreeSet<String>,

@@ -9,8 +9,8 @@ use crate::error::{BrokerError, Error};
 use crate::limits;
 
 impl Consumer {
-    /// Handles invalid data from the broker: excludes the partition for now, and fetches it again
-    /// later.
+    /// Handles invalid data from the broker: temporarily excludes the partition from the
+    /// subscription, so that it is fetched again later. Returns `error`.
     pub(super) fn on_unreadable(&mut self, index: usize, error: Error) -> Error {
         self.streams.restart();
         let cursor = &self.cursors[index];
@@ -78,7 +78,8 @@ impl Consumer {
             let bounds = start::bounds(&self.admin, cursors).await?;
             for (cursor, (log_start_offset, high_watermark)) in cursors.iter_mut().zip(bounds) {
                 let is_in_range = (log_start_offset..=high_watermark).contains(&cursor.position);
-                // A stopped partition has already been reported.
+                // Skip inactive partitions: a stopped partition's error has already been returned
+                // to the caller.
                 if is_in_range || !cursor.is_active() {
                     continue;
                 }

@@ -56,7 +56,8 @@ pub struct Consumer {
     streams: Streams,
     /// Sorted by topic and partition.
     cursors: Vec<PartitionCursor>,
-    /// Topics subscribed as a whole, whose new partitions are picked up.
+    /// Topics whose partitions are all subscribed. Partitions that are added to them later are also
+    /// read.
     subscribed_topics: Vec<Topic>,
     /// The last time `subscribed_topics` were checked for new partitions.
     refreshed_at: Instant,
@@ -261,8 +262,8 @@ impl Consumer {
                     continue;
                 }
             };
-            // Retry excluded partitions only after an event has arrived, so that the others make
-            // progress between any two attempts.
+            // Retry excluded partitions only after an event has arrived, so that the healthy
+            // partitions make progress between any two retries.
             if self.retry_at.is_some_and(|at| at <= Instant::now()) {
                 self.retry_excluded();
             }
@@ -331,7 +332,8 @@ impl Consumer {
             let known = &mut self.subscribed_topics[index];
             match new_partitions(&self.admin, known).await {
                 Ok(added) if added.is_empty() => {}
-                // Apply this before the next lookup, where the caller may cancel the future.
+                // Add the cursors before the next await, because the caller may cancel the future
+                // there and they would be lost.
                 Ok(added) => {
                     self.add(added);
                     self.streams.restart();

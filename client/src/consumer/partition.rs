@@ -11,7 +11,8 @@ use crate::error::Error;
 use crate::limits;
 use crate::record::ConsumerRecord;
 
-/// The read state of one partition. `position <= high_watermark` unless the broker lost records.
+/// The read state of one partition. Invariant: `position <= high_watermark`, unless the broker lost
+/// records.
 #[derive(Debug)]
 pub(crate) struct PartitionCursor {
     /// The topic name as given by the application.
@@ -45,7 +46,7 @@ pub(super) struct DamagedRange {
     pub(super) object: Option<String>,
 }
 
-/// The records decoded from a response.
+/// The records decoded from one partition's data in a fetch response.
 #[derive(Debug)]
 pub(crate) struct Decoded {
     pub(crate) records: Vec<ConsumerRecord>,
@@ -176,7 +177,8 @@ impl PartitionCursor {
             usize::MAX
         };
         let decoded = match batch.iter_records(bytes_max) {
-            // Return the earlier records first. The next call starts at this batch with the full
+            // The batch cannot be decoded, perhaps only because the remaining budget is too small.
+            // Return the records decoded so far; the next call starts at this batch with the full
             // budget.
             Err(_) if !records.is_empty() => return Ok(Some(header.base_offset.get())),
             Err(RecordError::DecodedTooLarge { max }) => {

@@ -1,6 +1,8 @@
-//! Resolves topics and start positions to partitions and offsets. The client tracks concrete
-//! offsets from the start, so that a connection that breaks before the first record resumes at the
-//! same position.
+//! Resolves topics and start positions to partitions and offsets.
+//!
+//! Positions such as "latest" are resolved to concrete offsets before the first fetch. If the
+//! connection breaks before the first record arrives, the consumer then resumes at the same offset
+//! instead of resolving the position again.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +24,7 @@ pub(super) struct Topic {
     /// Distinguishes a recreated topic of the same name.
     pub(super) id: Arc<str>,
     pub(super) partitions: u32,
-    /// Indexed by partition, as of the lookup.
+    /// The leader of each partition at the time of the lookup, indexed by partition number.
     leaders: Vec<Leader>,
 }
 
@@ -110,8 +112,8 @@ pub(super) async fn bounds(
     Ok(log_starts.into_iter().zip(high_watermarks).collect())
 }
 
-/// Resolves positions to offsets. An explicit offset is not validated: it may become readable, and
-/// the fetch reports it otherwise.
+/// Resolves positions to offsets. An explicit offset is returned without validation: it may be in
+/// range by the time it is fetched, and otherwise the fetch reports the error.
 async fn offsets(
     admin: &Admin,
     topic: &str,

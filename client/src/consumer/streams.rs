@@ -14,7 +14,7 @@ use crate::error::Error;
 #[derive(Debug)]
 pub(super) struct Streams {
     settings: Settings,
-    /// Polled round-robin: the stream that yielded last is at the end.
+    /// Polled round-robin: the stream that most recently yielded an event is moved to the end.
     streams: Vec<Subscription>,
     /// Whether `streams` matches the current set of leaders.
     is_reconciled: bool,
@@ -39,7 +39,8 @@ impl Streams {
         self.is_reconciled = false;
     }
 
-    /// Restarts one leader's stream, so that it picks up another partition.
+    /// Restarts the stream from `leader`, so that it includes a partition that has moved to that
+    /// leader.
     pub(super) fn restart_from(&mut self, leader: &Leader) {
         self.streams
             .iter_mut()
@@ -53,7 +54,8 @@ impl Streams {
         self.leftover = Some(data);
     }
 
-    /// Closes the stream that yielded last, after a failure. It reopens after a backoff.
+    /// Closes the stream that yielded the most recent event, because that event reported `error`.
+    /// The stream reopens after a backoff.
     pub(super) fn end(&mut self, error: &Error) {
         self.is_reconciled = false;
         if let Some(last) = self.streams.last_mut() {
@@ -61,7 +63,8 @@ impl Streams {
         }
     }
 
-    /// Reopens the streams without backoff, because they no longer include the failed partition.
+    /// Reopens the streams without backoff. Used once the failed partition has been excluded, so
+    /// that the error will not recur.
     pub(super) fn skip_backoff(&mut self) {
         self.streams.iter_mut().for_each(Subscription::skip_backoff);
     }

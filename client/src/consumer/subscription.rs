@@ -25,7 +25,8 @@ const SUBSCRIBE: &str = "/headwater.v1.ConsumerService/Subscribe";
 /// Maximum interval between the broker's heartbeats.
 const HEARTBEAT_MAX: Duration = Duration::from_secs(5);
 
-/// Maximum heartbeat interval with several brokers, where silence triggers a leader lookup.
+/// Maximum heartbeat interval if the cluster has several brokers. It is shorter because a silent
+/// stream triggers a leader lookup.
 const HEARTBEAT_IN_CLUSTER_MAX: Duration = Duration::from_secs(1);
 
 /// Number of missed heartbeats after which the broker is presumed dead.
@@ -38,7 +39,8 @@ pub(super) enum Event {
     Data(Box<v1::PartitionData>),
     /// A heartbeat with every partition's offsets.
     Heartbeat(Vec<v1::PartitionData>),
-    /// New leaders, looked up after a failure.
+    /// Fresh metadata that shows a leader change. It was looked up because the stream failed or
+    /// fell silent.
     Leaders(Box<Metadata>),
 }
 
@@ -59,18 +61,20 @@ pub(super) struct Subscription {
     settings: Settings,
     leader: Leader,
     stream: Option<(Transport, ResponseStream)>,
-    /// The stream being opened. It is a task so that it survives the cancellation of the caller's
+    /// The task that is opening the stream. A spawned task keeps running if the caller cancels its
     /// future.
     opening: Option<Task<Result<OpenOutcome, Error>>>,
     backoff: Backoff,
-    /// The earliest time to open the next stream. It is a deadline so that the backoff survives
-    /// cancellation.
+    /// The earliest time to open the next stream. It is stored as a deadline so that the backoff
+    /// does not restart if the caller cancels its future.
     open_at: Instant,
-    /// The deadline for the next message, which also applies while other streams deliver data.
+    /// The deadline for this stream's next message. It keeps running while the consumer is busy
+    /// with data from other streams.
     response_deadline: Instant,
     /// The time to look up the leaders if the stream stays silent.
     leader_check_at: Instant,
-    /// The pending leader lookup. A task for the same reason as `opening`.
+    /// The leader lookup in progress. It is a spawned task so that it keeps running if the caller
+    /// cancels its future.
     leader_check: Option<Task<Result<Option<Metadata>, Error>>>,
     /// The broker is unreachable or no longer the leader, so the leaders must be looked up.
     needs_leader_lookup: bool,
@@ -130,7 +134,8 @@ impl Subscription {
         self.open_at = Instant::now() + delay;
     }
 
-    /// Reopens the stream without backoff, because it no longer includes the failed partition.
+    /// Reopens the stream without backoff. Used once the failed partition has been excluded, so
+    /// that the error will not recur.
     pub(super) fn skip_backoff(&mut self) {
         self.open_at = Instant::now();
     }
@@ -194,8 +199,8 @@ impl Subscription {
             }
         };
         match message.as_ref().and_then(|it| it.message.as_ref()) {
-            // This heartbeat does not prove that the broker still leads, so keep the leader lookup
-            // due.
+            // A broker that has lost the quorum may no longer be the leader without knowing it. Its
+            // heartbeat shows that the connection is alive, but the leaders must be looked up now.
             Some(Message::Heartbeat(heartbeat)) if heartbeat.quorum_lost => {
                 self.response_deadline = Instant::now() + self.settings.request_timeout;
                 self.leader_check_at = Instant::now();
@@ -223,7 +228,8 @@ impl Subscription {
         }
     }
 
-    /// Resets both deadlines after any message. Heartbeats arrive sooner than either.
+    /// Resets the response deadline and the leader check time after any message. On a healthy
+    /// stream, the next heartbeat arrives before either of them.
     fn reset_deadlines(&mut self) {
         let now = Instant::now();
         self.response_deadline = now + self.settings.request_timeout;
@@ -248,14 +254,14 @@ impl Subscription {
                 subscribe(&brokers, leader.as_deref(), request).await
             }));
         }
-        let opening = self.opening.as_mut().expect("there is one by now");
+        let opening = self.opening.as_mut().expect("the opening task was spawned above");
         let opened = opening.await;
         self.opening = None;
         opened.unwrap_or(Err(Error::Closed))
     }
 
-    /// Looks up the leaders of a request's partitions. Returns the metadata if any has a different
-    /// leader.
+    /// Looks up the leaders of a request's partitions. Returns the metadata if any of them is no
+    /// longer led by this stream's broker.
     fn find_new_leaders(
         &self,
         request: &v1::SubscribeRequest,
@@ -324,7 +330,8 @@ async fn subscribe(
     let transport = brokers.leader_transport(leader).await;
     let request = futures::stream::iter([request]);
     let opening = transport.opening(transport.stream(SUBSCRIBE, request));
-    // Wait for an unresponsive leader no longer than a failover takes.
+    // With several brokers, wait for an unresponsive leader only about as long as a failover takes,
+    // so that a new leader is found promptly.
     let responses = match leader {
         None if !brokers.has_multiple() => opening.await?,
         _ => match timeout(limits::LEADER_SUSPECT_AFTER, opening).await {

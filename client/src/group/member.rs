@@ -1,5 +1,5 @@
-//! The state machine of a group member. It takes time as an argument and does no I/O; its
-//! [`task`](super::task) does.
+//! The state machine of a group member. It takes the time as an argument and does no I/O; the I/O
+//! is done by the [`task`](super::task) module.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -34,7 +34,7 @@ pub(super) struct MemberSettings {
 pub(super) enum Queued {
     Event(GroupEvent),
     Data(GroupPartition, v1::PartitionData),
-    /// Fetched from a remote leader.
+    /// A batch fetched from a partition leader other than the group's coordinator.
     Batch(ConsumerBatch),
     Failed(Error),
 }
@@ -72,13 +72,15 @@ pub(super) struct Member {
     pub(super) partitions: BTreeMap<GroupPartition, AssignedPartition>,
     pub(super) queue: VecDeque<Queued>,
     in_progress: Option<InProgress>,
-    /// The time the application received its current item, if it has not polled since.
+    /// The time at which the application received its current item. `None` once it has polled
+    /// again.
     busy_since: Option<Instant>,
-    /// The epoch of the latest assignment received, and of the latest one acknowledged to the
-    /// broker.
+    /// `assigned_epoch` is the epoch of the latest assignment received. `acked_epoch` is the epoch
+    /// of the latest assignment acknowledged to the broker.
     assigned_epoch: i64,
     acked_epoch: i64,
-    /// The application has seen the revocation and is done with those partitions.
+    /// Whether the application has seen the `Revoked` event and polled again, which means that it
+    /// is done with the revoked partitions.
     is_released: bool,
     /// The current stream has delivered its first assignment.
     has_assignment: bool,
@@ -93,14 +95,16 @@ pub(super) struct Member {
     committing: Option<BTreeMap<GroupPartition, u64>>,
     commit_wanted: bool,
     commit_error: Option<Error>,
-    /// Seeks still to be sent, and the error of the last one.
+    /// Seek requests still to be sent to the broker. `seek_error` holds the error of the most
+    /// recent seek.
     seeks: Vec<(GroupPartition, Position)>,
     pub(super) seek_error: Option<Error>,
     pub(super) paused: BTreeSet<GroupPartition>,
     pause_wanted: bool,
     /// Bytes consumed since the last flow-control credit was sent.
     credit_bytes: i64,
-    /// Commands for the reader of remote partitions.
+    /// Pending commands for the reader, which fetches remote partitions: those not led by the
+    /// coordinator's broker.
     pub(super) commands: Vec<ReaderCommand>,
     pub(super) last_command_id: u64,
     /// Resolved start offsets of remote partitions, still to be committed.
@@ -206,8 +210,8 @@ impl Member {
         Some(next)
     }
 
-    /// Decodes a response's records, up to the decoding limit. Returns `None` if none of them is
-    /// new.
+    /// Decodes a response's records, up to the decoding limit. Returns `None` if the response has
+    /// no records at or after the current position.
     fn decode(
         &mut self,
         partition: GroupPartition,
@@ -237,7 +241,8 @@ impl Member {
             None => self.credit_bytes += data.batches.len() as i64,
         }
         if decoded.records.is_empty() {
-            // There is nothing for the application to process.
+            // There is nothing for the application to process, so the skipped offsets count as
+            // processed immediately.
             owned.processed = position;
             return Ok(None);
         }
@@ -251,7 +256,8 @@ impl Member {
         }))
     }
 
-    /// Marks everything below `next_offset` as processed, overriding the batch in progress.
+    /// Marks all records below `next_offset` as processed. If the batch in progress is from this
+    /// partition, it is no longer marked as processed automatically.
     pub(super) fn mark(&mut self, partition: &GroupPartition, next_offset: u64) {
         if matches!(&self.in_progress, Some(InProgress::Batch(taken, _)) if taken == partition) {
             self.in_progress = None;
@@ -339,7 +345,8 @@ impl Member {
         self.in_progress = Some(InProgress::Batch(partition, next_offset));
     }
 
-    /// Drops queued data of the matching partitions and returns its flow-control credit.
+    /// Drops queued data of the matching partitions. The dropped bytes are added to the
+    /// flow-control credit that is returned to the broker.
     pub(super) fn drop_queued(&mut self, should_drop: impl Fn(&GroupPartition) -> bool) {
         let mut dropped_bytes = 0;
         self.queue.retain(|item| match item {
@@ -388,7 +395,8 @@ impl Member {
         self.leave_sent = false;
         self.commit_wanted |= self.committing.take().is_some();
         self.pause_wanted = !self.paused.is_empty();
-        // Each stream has its own reader.
+        // Each stream gets a new reader, so commands and start offsets that belong to the previous
+        // reader are obsolete.
         self.commands.clear();
         self.start_offsets.clear();
         let has_position = |(_, owned): &(&GroupPartition, &AssignedPartition)| {
@@ -461,7 +469,9 @@ impl Member {
             let partition = group_partition(&entry.topic, entry.partition);
             let offset = u64::try_from(entry.next_offset).unwrap_or_default();
             let known = self.partitions.get_mut(&partition);
-            // For retained partitions, the broker resumes at the position that this member sent.
+            // A partition that this member already holds keeps its state. The exception is the
+            // first assignment on a new stream, if the broker resumes at an offset other than the
+            // position that this member sent.
             let is_kept = known.is_some_and(|owned| {
                 owned.is_revoked = false;
                 !is_first || owned.cursor.position == offset
@@ -482,7 +492,7 @@ impl Member {
                     added.push(partition.clone());
                 }
             }
-            let owned = self.partitions.get_mut(&partition).expect("it is there");
+            let owned = self.partitions.get_mut(&partition).expect("the partition was kept or inserted above");
             let start = entry.start.and_then(Position::from_wire);
             if entry.leader_address.is_none() {
                 owned.remote = None;

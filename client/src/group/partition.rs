@@ -14,18 +14,22 @@ pub(super) struct AssignedPartition {
     pub(super) committed: u64,
     /// The partition is being reassigned to another member.
     pub(super) is_revoked: bool,
-    /// Incoming data is discarded until a seek response arrives.
+    /// Whether incoming data is discarded. Set while a seek is pending and after a decoding error,
+    /// and cleared by the seek response.
     pub(super) is_stopped: bool,
-    /// Set if the leader is not the coordinator's broker.
+    /// Set if the partition's leader is not the coordinator's broker, so that its records must be
+    /// fetched separately.
     pub(super) remote: Option<RemoteFetch>,
 }
 
 /// The state of a partition that is fetched from a remote leader.
 #[derive(Debug)]
 pub(super) struct RemoteFetch {
-    /// Id of the command under which it is being read, or `None` if it is not.
+    /// Id of the reader's current `Read` command for this partition, or `None` if it is not being
+    /// read. Results with any other id are stale and are ignored.
     pub(super) command_id: Option<u64>,
-    /// The start position until it is resolved. Set if the group has no committed offset.
+    /// The start position, if the group has no committed offset for the partition. Cleared once it
+    /// has been resolved to an offset.
     pub(super) start: Option<Position>,
 }
 

@@ -1,4 +1,5 @@
-//! Fetches a member's remote partitions from their leaders.
+//! Fetches a member's remote partitions, which are those not led by the coordinator's broker, from
+//! their leaders.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -58,7 +59,7 @@ struct Running {
 }
 
 impl Reader {
-    /// The task starts with the first command.
+    /// Creates a reader. Its task is not started until the first command is submitted.
     pub(super) fn new(client: Client, decoded_bytes_max: usize) -> Reader {
         Reader {
             client,
@@ -117,7 +118,7 @@ struct Worker {
     consumer: Consumer,
     /// Commands not yet executed.
     pending: VecDeque<ReaderCommand>,
-    /// The id of the command under which each partition is read.
+    /// The id of the current `Read` command of each partition.
     command_ids: BTreeMap<GroupPartition, u64>,
     result_tx: mpsc::Sender<ReadResult>,
 }
@@ -179,7 +180,7 @@ impl Worker {
                 self.send_result(partition, ReadEvent::Started(offset))
                     .await;
             }
-            // The leader is changing or has just failed.
+            // The leader is changing or has just failed, so retry the command after a delay.
             Err(error) if error.is_transient() => {
                 tracing::debug!(%error, ?partition, "cannot start reading the partition yet");
                 self.pending.push_back(ReaderCommand::Read {
@@ -202,7 +203,8 @@ impl Worker {
             high_watermark,
         } = &error
         {
-            // Retention deleted the records before the member read them.
+            // Retention deleted the records before the member read them. Resume at the nearest
+            // readable offset.
             let partition = GroupPartition {
                 topic: topic.as_str().into(),
                 partition: *partition,
@@ -235,7 +237,8 @@ impl Worker {
                 partition,
                 event,
             };
-            // If the member is gone, this task is about to be dropped.
+            // The send fails only if the member is gone, in which case this task is about to be
+            // aborted.
             drop(self.result_tx.send(result).await);
         }
     }

@@ -1,5 +1,6 @@
-//! A member's state for partitions that its coordinator does not lead. Their records do not arrive
-//! on the member's stream, but are fetched from the leaders by the [`reader`](super::reader).
+//! A member's handling of remote partitions: those that the coordinator's broker does not lead.
+//! Their records do not arrive on the member's stream, but are fetched from the leaders by the
+//! [`reader`](super::reader).
 
 use super::member::{Member, Queued};
 use super::partition::{AssignedPartition, RemoteFetch};
@@ -92,8 +93,9 @@ impl Member {
                 owned.processed = offset;
                 owned.is_stopped = false;
                 if remote.start.take().is_some() {
-                    // Commit the start offset. Otherwise a member that takes over before the next
-                    // commit would resolve a different one.
+                    // Commit the resolved start offset. Otherwise a member that takes over before
+                    // the next commit would resolve the start position again, and could get a
+                    // different offset.
                     self.start_offsets.insert(partition, offset);
                 }
             }

@@ -110,7 +110,8 @@ async fn run(shared: Arc<Shared>, client: Client, decoded_bytes_max: usize) {
                 let leader_hint: Leader = error.leader().map(Arc::from);
                 let mut has_moved = leader_hint.is_some() && leader_hint != coordinator;
                 if leader_hint.is_none() && error.reason() == "NOT_COORDINATOR" {
-                    // An isolated broker never learns of its successor.
+                    // The broker named no new coordinator. It may be cut off from the quorum, in
+                    // which case it will never learn of one, so try switching to another broker.
                     has_moved = client.admin().leave_isolated_broker().await;
                     coordinator = None;
                 } else if leader_hint.is_some() || error.broker().is_none() {
@@ -156,7 +157,8 @@ async fn stream(
     let requests = UnboundedReceiverStream::new(request_rx);
     let opening = transport.opening(transport.stream(CONSUME, requests));
     let mut responses: Receiving<v1::ConsumeResponse> = opening.await?;
-    // The broker sends a message every few seconds, so silence means that it is gone.
+    // The broker sends a message every few seconds, so a longer silence means that the broker or
+    // the connection has failed.
     let silence_max = transport.request_timeout();
     let mut response_deadline = Instant::now() + silence_max;
     loop {

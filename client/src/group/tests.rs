@@ -76,7 +76,7 @@ fn data(partition: i32, offset: u64) -> ResponseMessage {
     })
 }
 
-/// Summarizes the member's pending requests, except credit.
+/// Summarizes the member's pending requests, except for flow-control credit.
 fn requests(member: &mut Member) -> Vec<String> {
     member
         .take_requests(Instant::now())
@@ -215,8 +215,8 @@ async fn idle_member_leaves_and_rejoins_on_the_next_poll() {
     assert!(member.wants_stream());
 }
 
-/// An assignment of a partition with a remote leader. Without an offset, the group starts at the
-/// end.
+/// Returns an assignment of one partition whose leader is not the coordinator. If `next_offset` is
+/// `None`, the group has no committed offset and starts at the end of the partition.
 fn remote_assignment(epoch: i64, partition: i32, next_offset: Option<i64>) -> ResponseMessage {
     let latest = v1::Position::from(Position::Latest);
     let partition = v1::AssignedPartition {
@@ -256,7 +256,7 @@ fn batch(offset: u64) -> ReadEvent {
 /// Summarizes the pending commands for the reader.
 fn commands(member: &mut Member) -> Vec<String> {
     let pending = member.take_commands().into_iter();
-    let describe = |describe| match describe {
+    let describe = |command| match command {
         ReaderCommand::Read {
             id: number,
             position,

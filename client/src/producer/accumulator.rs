@@ -24,8 +24,8 @@ pub(super) struct TopicInfo {
     pub(super) leaders: Vec<Leader>,
 }
 
-/// 1/N of the topic's size limit is kept as headroom for what a codec can add to incompressible
-/// records (0.4% for lz4, less for the others).
+/// The topic's size limit divided by this value is kept as headroom, because a codec can enlarge
+/// incompressible records (by 0.4% for lz4, less for the others).
 const HEADROOM_DIVISOR: usize = 128;
 
 /// Per-partition batch queues and the buffer budget. The queues are under one lock, which is never
@@ -36,7 +36,7 @@ pub(super) struct Accumulator {
     state: Mutex<State>,
     /// Free buffer space, in bytes.
     buffer: Semaphore,
-    /// Number of callers waiting for `buffer`. While there are any, batches do not linger.
+    /// Number of callers waiting for buffer space. While there are any, batches do not linger.
     waiting: AtomicUsize,
     /// Wakes the driver.
     work: Notify,
@@ -53,7 +53,8 @@ struct State {
     next_ticket: u64,
     /// All batches without an outcome, by ticket id.
     unresolved: BTreeMap<u64, BatchDelivery>,
-    /// Batches with a lower ticket id do not linger.
+    /// Batches with a ticket id below this one are being flushed, so they are sent without
+    /// lingering.
     flush_before: u64,
     /// First failure since the last flush.
     failure: Option<Error>,
@@ -112,7 +113,7 @@ impl Accumulator {
                 limit_name: "buffer_bytes_max",
             });
         }
-        // Fits: `buffer_bytes_max` is at most 2 GiB.
+        // The cast cannot overflow, because `buffer_bytes_max` is at most 2 GiB.
         let permits = bytes as u32;
         if let Ok(permit) = self.buffer.try_acquire_many(permits) {
             return Ok(permit);
@@ -125,7 +126,8 @@ impl Accumulator {
             .map_err(|_closed| self.state().closed.clone().unwrap_or(Error::Closed))
     }
 
-    /// Adds a record to the open batch of its partition. `held_bytes` were reserved for it.
+    /// Adds a record to the open batch of its partition. The caller has reserved `held_bytes` of
+    /// buffer space for the record.
     pub(super) fn push(
         &self,
         topic: &Arc<str>,
@@ -183,7 +185,8 @@ impl Accumulator {
         })
     }
 
-    /// Appends a prebuilt batch to its partition's queue. Its size must be reserved.
+    /// Appends a prebuilt batch to its partition's queue. The caller must have reserved buffer
+    /// space for its size.
     pub(super) fn push_batch(
         &self,
         topic: &Arc<str>,
@@ -360,7 +363,7 @@ impl Accumulator {
                 state.failure.get_or_insert_with(|| error.clone());
             }
         }
-        // If all deliveries were dropped, `flush` reports the failure.
+        // The send fails if all deliveries were dropped. In that case `flush` reports any failure.
         let _ = ticket.outcome.send(outcome);
         self.buffer.add_permits(ticket.held_bytes);
     }
@@ -398,8 +401,9 @@ impl Accumulator {
 }
 
 impl State {
-    /// Returns a record's queue and the topic's batch size limit. A record without partition or key
-    /// goes to a partition whose open batch `fits` it.
+    /// Chooses a record's partition, and returns the index of its queue and the topic's batch size
+    /// limit. A record without partition or key goes to a partition whose open batch has space for
+    /// it, according to `fits`.
     fn route(
         &mut self,
         topic: &Arc<str>,
@@ -458,7 +462,8 @@ impl State {
         }
     }
 
-    /// Must be called before the first batch is added to an empty queue.
+    /// Reports the queue to the driver if it is currently empty. Must be called before a batch is
+    /// added to it.
     fn mark_active(&mut self, queue: usize) {
         let Queue { closed, open, .. } = &self.queues[queue];
         if closed.is_empty() && open.is_none() {
@@ -481,7 +486,8 @@ fn check_size(bytes: usize, limit: usize) -> Result<(), Error> {
     }
 }
 
-/// Counts a waiting caller until dropped, because a future may be cancelled at any await.
+/// Counts a waiting caller until dropped. A guard is needed because the caller's future may be
+/// cancelled at any await.
 struct WaiterGuard<'a>(&'a AtomicUsize);
 
 impl WaiterGuard<'_> {

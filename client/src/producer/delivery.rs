@@ -21,7 +21,7 @@ pub(crate) type Outcome = Result<BatchAck, Error>;
 ///
 /// Dropping it does not cancel the send.
 #[derive(Clone)]
-#[must_use = "await it, or drop it knowingly and call flush"]
+#[must_use = "await the delivery, or drop it explicitly and call flush"]
 pub struct BatchDelivery {
     outcome: Shared<oneshot::Receiver<Outcome>>,
 }
@@ -62,7 +62,7 @@ impl fmt::Debug for BatchDelivery {
 ///
 /// Dropping it does not cancel the send.
 #[derive(Clone, Debug)]
-#[must_use = "await it, or drop it knowingly and call flush"]
+#[must_use = "await the delivery, or drop it explicitly and call flush"]
 pub struct Delivery {
     pub(super) batch: BatchDelivery,
     pub(super) topic: Arc<str>,

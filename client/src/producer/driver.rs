@@ -24,8 +24,8 @@ use crate::task::{Task, optional};
 /// Maximum interval between checks for expired batches.
 const EXPIRY_CHECK_MAX: Duration = Duration::from_millis(500);
 
-/// Tokio's timer has millisecond resolution and never fires early, so it can be this late. Without
-/// compensation, a linger of 1 ms would take 2 ms.
+/// Tokio's timer has millisecond resolution and never fires early, so it can fire up to this much
+/// too late. Sleeps are shortened by this amount; otherwise a linger of 1 ms would take 2 ms.
 const TIMER_LATENESS: Duration = Duration::from_millis(1);
 
 /// Sends the batches of an [`Accumulator`], and owns them once they are taken.
@@ -34,13 +34,13 @@ pub(super) struct Driver {
     pub(super) accumulator: Arc<Accumulator>,
     pub(super) brokers: Brokers,
     client: ClientConfig,
-    /// Indexed by queue.
+    /// One sender per partition, indexed like the accumulator's queues.
     senders: Vec<PartitionSender>,
     /// Indexed like `senders`.
     routes: Vec<Route>,
     /// Indexes of the senders that have work, without duplicates, in round-robin order.
     active: Vec<usize>,
-    /// One per leader used so far.
+    /// One link for each leader that has been used so far.
     pub(super) links: Vec<Link>,
     next_request_seq: i64,
     /// The latest identity granted to this producer.
@@ -53,11 +53,11 @@ pub(super) struct Driver {
     /// A broker has responded `NOT_LEADER` without naming the leader.
     pub(super) is_leader_unknown: bool,
     expiry_checked: BootTime,
-    /// With `stop_on_failure`, the error for all batches after the first failure.
+    /// With `stop_on_failure`, the error with which all batches fail after the first failure.
     stopped: Option<Error>,
 }
 
-/// The link on which a partition is sent.
+/// The link over which a partition's batches are sent.
 #[derive(Clone, Copy, Debug)]
 struct Route {
     link: usize,
@@ -72,7 +72,7 @@ enum Wake {
     Identity(Result<Granted, Error>),
     TopicsRefreshed,
     LeadersLookedUp,
-    /// The timer for this time has fired, within its resolution.
+    /// The timer set for this time has fired. It may fire slightly early; see `TIMER_LATENESS`.
     Time(BootTime),
 }
 
@@ -108,8 +108,8 @@ impl Driver {
         let mut reached = BootTime::now();
         loop {
             let now = BootTime::now().max(reached);
-            // Check this first: nothing is added after a close, so `activate` then sees every
-            // queue.
+            // Read the closed flag before activating queues. No records are added after a close, so
+            // if the flag is set, `activate` is certain to see every non-empty queue.
             let closed = self.accumulator.is_closed();
             self.activate();
             self.expire(now);
@@ -152,8 +152,8 @@ impl Driver {
         }
     }
 
-    /// Sends every batch that is ready. Returns the time at which more will be ready, absent other
-    /// events.
+    /// Sends every batch that is ready. Returns the earliest time at which a linger or backoff
+    /// ends, if any.
     fn send_ready(&mut self, now: BootTime) -> Option<BootTime> {
         let (accumulator, senders) = (&self.accumulator, &self.senders);
         self.active
@@ -192,7 +192,8 @@ impl Driver {
             }
         }
         if !starved.is_empty() {
-            // Starved partitions go first once there is credit again.
+            // Move the partitions that ran out of flow-control credit to the front, so that they
+            // are served first once credit is available again.
             let mut next = starved.iter().peekable();
             self.active
                 .retain(|sender| next.next_if_eq(&sender).is_none());
@@ -244,8 +245,9 @@ impl Driver {
         }
     }
 
-    /// Returns the link to a partition's leader. Returns `None` while a previous link has
-    /// unacknowledged batches, because the new leader could otherwise receive later batches first.
+    /// Returns the link to a partition's leader. After a leader change, returns `None` while the
+    /// partition still has unacknowledged batches on the previous link, because the new leader
+    /// could otherwise receive later batches before earlier ones.
     fn link_of(&mut self, sender: usize) -> Option<usize> {
         let leader_generation = Some(self.accumulator.leader_generation());
         if self.routes[sender].leader_generation != leader_generation {
@@ -281,7 +283,8 @@ impl Driver {
             .collect()
     }
 
-    /// Gives a sender the producer's identity, or else requests a new one and returns false.
+    /// Gives a sender the producer's current identity and returns true. If there is none, or the
+    /// sender has retired it, requests a new identity and returns false.
     fn adopt_identity(&mut self, sender: usize) -> bool {
         if let Some(identity) = self.identity
             && self.senders[sender].adopt(identity)
@@ -352,8 +355,8 @@ impl Driver {
         }
     }
 
-    /// Stops a named producer permanently, because another producer now owns the name. Using or
-    /// requesting a newer epoch would fence that producer in turn.
+    /// Stops a named producer permanently, because another producer now owns the name. If this
+    /// producer used or requested a newer epoch, it would fence the new owner.
     fn on_fenced(&mut self) {
         let Some(name) = self.accumulator.config().name.clone() else {
             return;
@@ -400,7 +403,9 @@ impl Driver {
             Event::DirectRouteReady => {
                 stream.has_direct_route = true;
                 stream.drain(Duration::ZERO);
-                // Restart the silence timer: the silence so far may have been the leader's.
+                // Restart the silence timer. The silence so far may have been caused by the leader
+                // being down rather than by the forwarding broker, and the leader has just
+                // responded.
                 self.links[link].record_progress(BootTime::now());
             }
             Event::Ended(error) => {
@@ -482,7 +487,8 @@ impl Driver {
         self.resolve(resolved);
     }
 
-    /// With `stop_on_failure`, fails the batches that are certainly not stored after a failure.
+    /// With `stop_on_failure`, once a batch has failed, fails all remaining batches that are
+    /// certainly not stored.
     fn abort_unstored(&mut self) {
         let Some(error) = self.stopped.clone() else {
             return;
@@ -565,7 +571,7 @@ impl Driver {
 
 /// The reason `send_partition` stopped.
 enum SendOutcome {
-    /// Nothing more to send, until this time if given.
+    /// There is nothing more to send for now. The time, if given, is when a linger or backoff ends.
     IdleUntil(Option<BootTime>),
     /// The stream has no flow-control credit left.
     NoCredit,

@@ -22,14 +22,15 @@ pub(super) struct Granted {
 }
 
 impl Granted {
-    /// Whether this identity can follow `earlier` after `requests` requests. If not, another
-    /// producer has claimed the name in between.
+    /// Whether the requests made by this producer account for every epoch between `earlier` and the
+    /// granted identity. If they do not, another producer has claimed the name in between.
     pub(super) fn follows(self, earlier: Identity) -> bool {
         let epoch = i32::from(self.identity.epoch);
         let epochs_used = if self.identity.id == earlier.id {
             epoch - i32::from(earlier.epoch)
         } else {
-            // The epochs were exhausted, or the cluster was restored and has forgotten the name.
+            // A new producer id starts at epoch 0. It is issued when the old id's epochs are
+            // exhausted, or when the cluster was restored and has forgotten the name.
             epoch + 1
         };
         (1..=self.requests).contains(&epochs_used)

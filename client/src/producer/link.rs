@@ -21,10 +21,11 @@ pub(super) struct Link {
     connection: Connection,
     /// Maps each outstanding request to its sender's index.
     routes: HashMap<i64, usize>,
-    /// The last time the broker responded, or had no outstanding requests.
+    /// The last time the broker responded, or the time at which the first of the currently
+    /// outstanding requests was sent, whichever is later.
     last_progress: BootTime,
     backoff: Backoff,
-    /// Out of credit until the next acknowledgement.
+    /// Whether the stream has run out of flow-control credit. The next acknowledgement brings more.
     pub(super) is_full: bool,
 }
 
@@ -113,7 +114,8 @@ impl Link {
         self.routes.remove(&request_seq)
     }
 
-    /// The time without progress while requests are outstanding.
+    /// Returns how long the broker has been silent while requests are outstanding, or zero if none
+    /// are.
     pub(super) fn silent_for(&self, now: BootTime) -> Duration {
         if self.routes.is_empty() {
             Duration::ZERO
@@ -129,7 +131,8 @@ impl Link {
             && (self.leader.is_some() || brokers.has_multiple())
     }
 
-    /// Returns the delay before the next stream once a draining stream has no outstanding requests.
+    /// If the stream is draining and has no outstanding requests left, returns the delay before the
+    /// next stream is opened.
     pub(super) fn drained(&mut self) -> Option<Duration> {
         self.stream()?.drained()
     }

@@ -171,8 +171,8 @@ impl Producer {
         self.flush().await
     }
 
-    /// Calls `push`, looking up the topic first if necessary. On success, the reserved bytes stay
-    /// reserved until the batch is resolved.
+    /// Calls `push`, looking up the topic first if necessary. On success, the buffer space in
+    /// `reserved` stays reserved until the batch is acknowledged or fails.
     async fn enqueue<T>(
         &self,
         topic: &Arc<str>,

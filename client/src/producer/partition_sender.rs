@@ -8,9 +8,13 @@
 //! outstanding … │ queued …                  (while the window is intact)
 //! ```
 //!
-//! After a rejection, the broker rejects every later batch of the same window. The sender therefore
-//! waits for all outstanding responses, opens a higher window, and resends the rest in order. A
-//! batch that may be stored is resent unchanged; any other is renumbered if necessary.
+//! Every batch is sent with a *window* number. After a rejection, the broker rejects every later
+//! batch with the same window number, so that no batch can overtake a rejected one. The sender
+//! therefore waits for all outstanding responses, increments the window number, and resends the
+//! remaining batches in order.
+//!
+//! A batch is *in doubt* if it may or may not be stored. Such a batch is resent unchanged, so that
+//! the broker can detect a duplicate. Any other batch gets a new sequence number if necessary.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -41,28 +45,31 @@ pub(super) struct PartitionSender {
     timeout: Duration,
     in_flight: VecDeque<InFlightBatch>,
     identity: Option<Identity>,
-    /// An identity that must not be reused for this partition.
+    /// The identity that this partition gave up when its sequence state became uncertain. It must
+    /// not be adopted again.
     retired_identity: Option<Identity>,
     /// Sequence number of the first in-flight batch, which follows the last stored one.
     front_sequence: i32,
     /// Sequence number of the next batch to be added.
     next_sequence: i32,
     window: u32,
-    /// A batch of this window has failed. Nothing is sent until all outstanding ones have a
-    /// response.
+    /// Whether a batch of the current window has failed. If so, nothing is sent until all
+    /// outstanding batches have a response.
     broken: bool,
-    /// The broker has rejected a batch of this window, so it stores none of the later ones. This
-    /// does not hold after an unknown outcome.
+    /// Whether the broker has rejected a batch of the current window, which guarantees that it
+    /// stores none of the later ones. An `OUTCOME_UNKNOWN` response gives no such guarantee and
+    /// does not set this.
     rejected: bool,
     repair: Repair,
-    /// The last retriable rejection, until a batch is stored.
+    /// The last retriable rejection. Cleared when a batch is stored.
     rejection: Option<Error>,
     /// The end of the retry backoff.
     backoff_until: Option<BootTime>,
     backoff: Backoff,
 }
 
-/// The recovery that a broken window needs. Each variant includes the earlier ones.
+/// The recovery that a broken window needs. The variants are ordered: each also performs the steps
+/// of the earlier ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Repair {
     /// Resend the batches unchanged.
@@ -256,7 +263,8 @@ impl PartitionSender {
             }
             let outstanding = matches!(front.state, SendState::Outstanding(_)) && !self.rejected;
             if front.maybe_stored || outstanding {
-                // All later batches were sent on the assumption that this one is stored.
+                // The sequence numbers of all later batches assume that this one is stored, so the
+                // outstanding ones are in doubt too.
                 self.mark_outstanding_in_doubt();
                 self.broken = true;
                 self.repair = Repair::Renew;
@@ -300,8 +308,8 @@ impl PartitionSender {
         self.recover(BootTime::now());
     }
 
-    /// Fails the batches that are certainly not stored. The others continue until their outcome is
-    /// known.
+    /// Fails the batches that are certainly not stored. Outstanding and in-doubt batches are kept
+    /// until their outcome is known.
     pub(super) fn abort_unstored(&mut self, error: &Error, resolved: &mut Vec<Resolved>) {
         let is_unstored = |sent: &mut InFlightBatch| {
             !sent.maybe_stored && !matches!(sent.state, SendState::Outstanding(_))
@@ -319,7 +327,8 @@ impl PartitionSender {
         let is_doubtful =
             |sent: &InFlightBatch| sent.state == SendState::Rejected && sent.maybe_stored;
         if self.in_flight.iter().take(index).any(is_doubtful) {
-            // An earlier batch is in doubt and will be resent, so resend this one too.
+            // An earlier batch is in doubt and will be resent. Resend this one too, so that batches
+            // are resolved in order. The broker will detect it as a duplicate.
             let sent = &mut self.in_flight[index];
             (sent.state, sent.maybe_stored) = (SendState::Rejected, true);
             return;
@@ -346,7 +355,8 @@ impl PartitionSender {
                 error.reason.as_str(),
                 "OUT_OF_ORDER_SEQUENCE" | "SEQUENCE_REUSED" | "FENCED"
             );
-        // Retrying is safe with idempotence, because a sequence number is never stored twice.
+        // With idempotence, a batch with an unknown outcome can be retried safely, because the
+        // broker never stores a sequence number twice.
         let retriable = if outcome_unknown {
             self.idempotent
         } else {
@@ -357,7 +367,8 @@ impl PartitionSender {
         let sent = &mut self.in_flight[index];
         sent.maybe_stored |= outcome_unknown;
         if !sent.maybe_stored {
-            // Leaders store batches in sequence order, so the later ones are not stored either.
+            // This batch is certainly not stored. Leaders store batches in sequence order, so the
+            // later ones are not stored either.
             self.in_flight
                 .range_mut(index + 1..)
                 .for_each(|sent| sent.maybe_stored = false);
@@ -366,8 +377,8 @@ impl PartitionSender {
         if sequence_lost || (sent.maybe_stored && !retriable) {
             self.repair = Repair::Renew;
         }
-        // An `UNKNOWN_PRODUCER` batch that was rejected on its only attempt is certainly not
-        // stored.
+        // A batch rejected with `UNKNOWN_PRODUCER` can be resent under a new identity, provided
+        // that no earlier attempt may have stored it.
         if retriable || (unknown_producer && !sent.maybe_stored) {
             sent.state = SendState::Rejected;
             if !order_broken {
@@ -388,7 +399,8 @@ impl PartitionSender {
         resolved.push((sent.ticket, Err(error)));
     }
 
-    /// Marks outstanding batches as possibly stored, unless an earlier batch was rejected.
+    /// Marks all outstanding batches for resending. They count as possibly stored, unless the
+    /// broker has already rejected a batch of this window.
     fn mark_outstanding_in_doubt(&mut self) {
         for sent in &mut self.in_flight {
             if matches!(sent.state, SendState::Outstanding(_)) {
@@ -432,8 +444,8 @@ impl PartitionSender {
         self.window += 1;
     }
 
-    /// Renumbers the in-flight batches from `front_sequence`. Batches that may be stored precede
-    /// the gap, so their numbers do not change.
+    /// Renumbers the in-flight batches from `front_sequence`. Batches that may be stored come
+    /// before any batch that was removed, so their sequence numbers do not change.
     fn renumber(&mut self) {
         let mut sequence = self.front_sequence;
         for index in 0..self.in_flight.len() {

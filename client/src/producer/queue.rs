@@ -42,15 +42,16 @@ pub(super) struct UnsentBatch {
     pub(super) created: BootTime,
 }
 
-/// Individual records, or a batch built by the caller.
+/// The content of an unsent batch: either individual records, or a complete batch built by the
+/// caller.
 #[derive(Debug)]
 pub(super) enum Content {
     Records(BatchBuilder),
     Batch(Batch),
 }
 
-/// The obligation to complete a batch's deliveries and release its buffer space.
-/// `Accumulator::resolve` consumes it.
+/// Tracks one batch until its outcome is known. It must be passed to `Accumulator::resolve`, which
+/// notifies the callers that wait for the batch's records and releases its buffer space.
 #[derive(Debug)]
 #[must_use = "callers wait for the outcome"]
 pub(super) struct Ticket {
@@ -72,7 +73,8 @@ pub(super) struct TopicState {
     pub(super) fresh: bool,
     /// The queue index of each partition that has been written to.
     pub(super) queues: Vec<Option<usize>>,
-    /// The partition for records without a key, until its open batch is closed.
+    /// The partition that receives records without a key. It changes when its open batch is full or
+    /// has been closed.
     pub(super) sticky: u32,
 }
 

@@ -41,19 +41,22 @@ pub(super) enum Event {
 /// An open stream.
 #[derive(Debug)]
 pub(super) struct ProduceStream {
-    /// Unbounded, but never holds more than the credit.
+    /// The channel is unbounded, but flow control limits its contents to `credit_bytes`.
     requests: mpsc::UnboundedSender<v1::ProduceStreamRequest>,
     events: mpsc::Receiver<Event>,
     /// Maximum unacknowledged bytes.
     credit_bytes: i64,
-    /// Unacknowledged bytes. At most `credit_bytes`, unless they are a single batch.
+    /// Unacknowledged bytes. They exceed `credit_bytes` only if a single oversized batch is in
+    /// flight.
     outstanding_bytes: i64,
-    /// The reconnect delay, set when the stream is about to be replaced. Nothing more is sent.
+    /// Set when the stream is about to be replaced, to the delay before the next stream opens. No
+    /// more batches are sent on this stream from then on.
     draining: Option<Duration>,
-    /// A direct stream to the leader will replace it.
+    /// Whether this stream is forwarded through another broker and will be replaced by a direct
+    /// stream to the leader.
     pub(super) has_direct_route: bool,
-    /// Reads responses as they arrive. Otherwise their small frames would exhaust h2's budget for
-    /// unread frames.
+    /// Reads responses as soon as they arrive. Otherwise many small unread frames would exceed h2's
+    /// limit for buffered frames.
     _reader: Task<()>,
 }
 
@@ -76,7 +79,8 @@ impl ProduceStream {
                 () = direct_route() => continue,
             };
             match opened {
-                // The connection broke in the meantime and now leads to another broker.
+                // The connection was re-established while the stream was opening, and now leads to
+                // a different broker. Try again.
                 Ok(_) if !brokers.still_reaches(&transport, leader.as_deref()) => {}
                 Err(error) if error.is_transient() => {
                     tracing::debug!(%error, "no produce stream yet");
@@ -163,7 +167,8 @@ impl ProduceStream {
         let bytes = batch.batch.len();
         assert!(self.has_credit(bytes));
         self.outstanding_bytes += wire_size(bytes);
-        // If the stream has ended, an event reports it and the outstanding batches are resent.
+        // Ignore the error. If the stream has ended, `Event::Ended` reports that, and the
+        // outstanding batches are resent.
         let _ = self.requests.send(v1::ProduceStreamRequest {
             message: Some(Request::Batch(batch)),
         });
@@ -174,12 +179,14 @@ impl ProduceStream {
         self.outstanding_bytes = self.outstanding_bytes.saturating_sub(bytes.max(0)).max(0);
     }
 
-    /// Stops sending. The next stream opens `delay` after the last acknowledgement.
+    /// Stops sending on this stream. The next stream opens `delay` after the last outstanding batch
+    /// is acknowledged.
     pub(super) fn drain(&mut self, delay: Duration) {
         self.draining = Some(delay);
     }
 
-    /// Returns the delay before the next stream once a draining stream has no outstanding batches.
+    /// Returns the delay before the next stream may open, if this stream is draining and has no
+    /// outstanding batches left.
     pub(super) fn drained(&self) -> Option<Duration> {
         self.draining.filter(|_| self.outstanding_bytes == 0)
     }

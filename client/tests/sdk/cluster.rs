@@ -23,7 +23,7 @@ async fn cluster() -> [FakeBroker; 3] {
     [first, second, third]
 }
 
-/// Sends `count` records to each partition, each a batch of its own.
+/// Sends `count` records to each partition, each record in a separate batch.
 async fn send(producer: &Producer, from: usize, count: usize) -> Vec<Delivery> {
     let mut deliveries = Vec::new();
     for index in from..from + count {
@@ -85,7 +85,8 @@ async fn records_go_to_the_leaders_of_their_partitions() {
     assert_eq!(state.next_stream, 3, "one for each broker");
 }
 
-/// As behind one forwarded port: the leaders' addresses are unreachable or lead to another broker.
+/// Simulates a client that reaches the cluster through a single forwarded port: the leaders'
+/// advertised addresses are unreachable or lead to another broker.
 #[tokio::test]
 async fn unreachable_leaders_are_served_through_the_bootstrap_broker() {
     let brokers = cluster().await;
@@ -158,7 +159,8 @@ async fn batches_unacknowledged_by_a_dead_leader_are_stored_once_by_the_next() {
     first.until("all have arrived", all).await;
     second.stop().await;
     first.hold_acks(false);
-    // The other brokers notice only later.
+    // Delay the leader change until the client has requested metadata, as if the other brokers
+    // noticed the failure only later.
     first
         .until("the client requests metadata", |state| {
             state.metadata_requests > 2
@@ -304,7 +306,8 @@ async fn broker_that_accepts_but_never_responds_is_skipped() {
         .expect("it returns metadata");
 }
 
-/// A client whose timeouts are too long to end the wait for a frozen broker.
+/// Returns a client with long timeouts, so that a test cannot pass merely because a request to a
+/// frozen broker timed out.
 fn long_timeout_client(broker: &FakeBroker) -> Client {
     let mut config = broker.config();
     config.request_timeout = Duration::from_secs(100);
@@ -312,7 +315,8 @@ fn long_timeout_client(broker: &FakeBroker) -> Client {
     Client::connect_lazy(config).expect("the address is well-formed")
 }
 
-/// A producer and a consumer of `t` that have passed one record through each partition.
+/// Returns a producer and a consumer of `t` that have already produced and consumed one record in
+/// each partition.
 async fn active_clients(client: &Client) -> (Producer, Consumer) {
     let producer = producer(client);
     await_stored(send(&producer, 0, 1).await).await;
@@ -412,7 +416,8 @@ async fn a_consumer_without_a_leader_does_not_wait_for_a_frozen_broker() {
 async fn a_producer_gets_its_id_while_the_first_broker_is_frozen() {
     let [first, _second, third] = cluster().await;
     let producer = producer(&long_timeout_client(&first));
-    // The producer looks up the topic but sends nothing.
+    // Sending to a nonexistent partition makes the producer look up the topic without sending
+    // anything.
     let record = ProducerRecord::new("t", "").partition(PARTITIONS as u32);
     assert!(producer.send(record).await.is_err());
     first.freeze().await;

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use crate::fake::{self, FakeBroker, Fault};
 
-/// One record per batch, so that each fault hits a single record.
+/// A configuration with one record per batch, so that each fault hits a single record.
 fn one_by_one() -> ProducerConfig {
     ProducerConfig::new().batch_bytes_max(1)
 }
@@ -648,7 +648,8 @@ async fn stop_on_failure_stores_nothing_after_a_failure() {
     assert!(error.to_string().contains("TIMESTAMP_AHEAD"), "{error}");
 }
 
-/// Random faults with `stop_on_failure`: each partition holds a prefix of its records.
+/// With random faults and `stop_on_failure`, each partition holds a prefix of the records sent to
+/// it.
 #[tokio::test]
 async fn a_producer_that_stops_leaves_no_gaps() {
     for seed in [20_130_101, rand::random()] {
@@ -696,8 +697,8 @@ async fn a_producer_that_stops_leaves_no_gaps() {
     }
 }
 
-/// Random faults: every acknowledged record is stored, and everything stored is there once and in
-/// order.
+/// Checks that under random faults every acknowledged record is stored, and that every stored
+/// record appears once and in order.
 #[expect(clippy::print_stdout, reason = "a failure needs its seed")]
 async fn run_with_random_faults(seed: u64) {
     println!("seed {seed}");

@@ -1,5 +1,6 @@
-//! Runs scenarios with the subjects interleaved (A B A B), on servers that are started and warmed
-//! up once.
+//! Runs scenarios on servers that are started and warmed up once. A subject is one system in one
+//! durability class. The runs of the subjects are interleaved (A B A B), so that drift in the
+//! machine's speed affects all alike.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -15,9 +16,9 @@ use crate::systems::{Bulk, Class, LoadReport, Paced, Records, System, SystemKind
 use crate::tools::Tools;
 use crate::work::{BULK, Floor, Work};
 
-/// Returns the factor by which a system's load is reduced. The cost per record does not depend on
-/// the count, and a full run would take minutes on NATS, which has no batches and syncs each
-/// message separately.
+/// Returns the factor by which a system's record count is reduced. A full run would take minutes on
+/// NATS, which has no batches and syncs each message separately. Results stay comparable, because
+/// the cost per record does not depend on the count.
 fn load_divisor(kind: SystemKind, class: Class, work: Work) -> u64 {
     match (kind, class, work) {
         (_, _, Work::Paced(_)) => 1,
@@ -30,7 +31,8 @@ fn load_divisor(kind: SystemKind, class: Class, work: Work) -> u64 {
 /// Time for servers to become idle before their memory is measured.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
 
-/// Number of consecutive measurements of a floor.
+/// Number of consecutive measurements of a floor (a minimal baseline program). The best one is
+/// reported.
 const FLOOR_TRIES: usize = 3;
 
 /// The warm-up load: 2 GB.
@@ -42,7 +44,7 @@ const WARM_UP: Bulk = Bulk {
     ..BULK
 };
 
-/// The size of a benchmark run.
+/// Settings that determine how long a benchmark takes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Effort {
     /// Number of runs per subject.
@@ -208,7 +210,8 @@ impl Bench {
         }
     }
 
-    /// Measures a subject. After a failure its server is replaced, because its state is unknown.
+    /// Measures a subject by calling `work`. If that fails, the subject's server is stopped and
+    /// later restarted, because its state is unknown.
     pub(crate) fn attempt(
         &mut self,
         rounds: &mut Rounds,
@@ -340,7 +343,8 @@ fn scale_down(work: Work, divisor: u64) -> Work {
         Work::Drain(work) => Work::Drain(bulk(work)),
         Work::OneAtATime(work) => Work::OneAtATime(records(work)),
         Work::Paced(paced) => {
-            // Round to whole milliseconds, as `headwater perf` requires.
+            // Round the warm-up down to a whole number of milliseconds at this rate, as
+            // `headwater perf` requires.
             let per_ms = paced.per_second / 1000;
             Work::Paced(Paced {
                 records: records(paced.records),

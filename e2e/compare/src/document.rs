@@ -35,7 +35,8 @@ pub(crate) struct ScenarioResult {
     seconds: Option<f64>,
     conditions: String,
     pub(crate) rows: Vec<Row>,
-    /// Derived from the rows when the file is written, for its readers.
+    /// The evaluated targets. They are derived from the rows when the file is written, for people
+    /// who read it, and are never read back.
     #[serde(default, skip_deserializing)]
     aims: Vec<TargetResult>,
 }

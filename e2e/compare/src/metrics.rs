@@ -62,7 +62,7 @@ impl Metric {
         }
     }
 
-    /// Returns whether more or less is better.
+    /// Returns `"more"` or `"less"`, whichever is better for this metric.
     pub(crate) fn better(self) -> &'static str {
         match self {
             Metric::RecordsPerSecond

@@ -20,7 +20,7 @@ use crate::progress::log_progress;
 /// Maximum time for a server to become ready or to stop.
 const SERVER_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// Maximum time for a load or its read-back. The slowest takes a third of it.
+/// Maximum time for a load or for reading it back. The slowest one takes about a third of this.
 pub(crate) const LOAD_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// Servers run on one core, and load generators on the other.
@@ -50,9 +50,10 @@ fn pinned(cpu: &str, program: impl AsRef<OsStr>) -> Command {
     command
 }
 
-/// Touches as much memory as a subject is about to fill with page cache. A VM gets a page from its
-/// host on first touch, and may return it a few seconds after it is freed. Faulting it in again
-/// costs several times as much as writing to it, which would distort the measurement.
+/// Allocates and writes as much memory as a subject is about to fill with page cache. A VM gets a
+/// page from its host on first access, and may give it back a few seconds after it is freed.
+/// Faulting such a page in again costs several times as much as writing to it, which would distort
+/// the measurement.
 pub(crate) fn touch_memory(bytes: u64) {
     drop(std::hint::black_box(vec![1_u8; bytes as usize]));
 }
@@ -82,8 +83,9 @@ pub(crate) fn output(command: &mut Command) -> Result<String> {
     output_within(LOAD_TIMEOUT, command)
 }
 
-/// Runs a command, killing it on timeout, and returns its stdout. A failed command's output goes to
-/// the terminal instead of the error, because errors appear in tables.
+/// Runs a command, killing it on timeout, and returns its stdout. If the command fails, its output
+/// is printed to the terminal and left out of the error, because errors are shown in the result
+/// tables.
 pub(crate) fn output_within(timeout: Duration, command: &mut Command) -> Result<String> {
     let program = name(command);
     let deadline = Instant::now() + timeout;
@@ -179,8 +181,8 @@ pub(crate) fn wait_until_serving(
     Ok(())
 }
 
-/// Kills a server (like a power loss, except for the page cache) or stops it gracefully, and waits
-/// for it to exit.
+/// Stops a server and waits for it to exit. If `kill` is true, it gets `SIGKILL`, which resembles a
+/// power loss except that the page cache survives. Otherwise it shuts down gracefully.
 pub(crate) fn terminate(process: &mut Process, kill: bool) -> Result<()> {
     if kill {
         process.kill();
@@ -233,8 +235,8 @@ impl MachineTime {
     pub(crate) fn now() -> Result<MachineTime> {
         let stat = fs::read_to_string("/proc/stat")?;
         let all = stat.lines().next().context("/proc/stat is empty")?;
-        // user nice system idle iowait irq softirq steal. The later columns are included in the
-        // first two.
+        // The columns are user, nice, system, idle, iowait, irq, softirq and steal. The remaining
+        // guest columns are skipped, because user and nice already include them.
         let ticks: Vec<f64> = all
             .split_whitespace()
             .skip(1)

@@ -54,8 +54,8 @@ impl Rounds {
         self.run <= self.runs
     }
 
-    /// Measures a subject in this run, unless it has failed too often. Returns false if it fails
-    /// now with an error or a panic.
+    /// Measures a subject in the current run, or skips it if it has already failed too often.
+    /// Returns false only if this measurement fails with an error or a panic.
     pub(crate) fn measure(&mut self, subject: &str, work: impl FnOnce() -> Outcome) -> bool {
         let label = format!(
             "{}, run {} of {}: {subject}",
@@ -68,7 +68,8 @@ impl Rounds {
             return true;
         }
         log_progress(&label);
-        // Keep this subject's fsyncs from waiting for earlier subjects' writes.
+        // Flush the earlier subjects' dirty pages, so that this subject's fsyncs do not wait for
+        // them.
         rustix::fs::sync();
         touch_memory(touched_bytes);
         match catch_panic(|| with_stolen_time(work)) {
@@ -117,7 +118,8 @@ fn with_stolen_time(work: impl FnOnce() -> Outcome) -> Outcome {
 
 /// Converts a panic to an error, because the test harness's brokers panic on failure.
 pub(crate) fn catch_panic<T>(work: impl FnOnce() -> Result<T>) -> Result<T> {
-    // State that a panic leaves half-changed is measured again or discarded.
+    // `AssertUnwindSafe` is acceptable, because any state that a panic leaves half-changed is
+    // discarded or measured again.
     catch_unwind(AssertUnwindSafe(work))
         .unwrap_or_else(|panic| Err(anyhow!(panic_message(&*panic))))
 }

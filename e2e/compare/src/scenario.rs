@@ -14,11 +14,11 @@ pub(crate) struct Scenario {
     /// Describes the workload and any ways in which it is unfair to a system.
     pub(crate) description: &'static str,
     pub(crate) work: Workload,
-    /// Each system is measured once in each of these classes. Unused for special workloads.
+    /// The durability classes in which each system is measured. Unused for `Workload::Special`.
     pub(crate) classes: &'static [Class],
     /// Whether to do only one run, because the scenario is slow or varies little.
     pub(crate) once: bool,
-    /// Columns of the table. The first `drawn` of them are also plotted.
+    /// Columns of the table. The first `plotted_column_count` of them are also plotted.
     pub(crate) columns: &'static [Metric],
     pub(crate) drawn: usize,
     pub(crate) floors: &'static [Floor],
@@ -65,7 +65,8 @@ pub(crate) enum Workload {
 
 /// A performance target on the medians.
 pub(crate) enum Target {
-    /// One metric is at least `at_least` times another.
+    /// The ratio of the metric `numerator` to the metric `denominator` is at least `at_least`. Each
+    /// is given as a subject and a metric.
     Ratio {
         label: &'static str,
         of: (&'static str, Metric),

@@ -59,8 +59,8 @@ const TIER: &[Metric] = &[
 const OPENDAL: &str = "floor: opendal, 4 at once";
 const OPENDAL_OVER_A_SOCKET: &str = "floor: opendal over a socket, 4 at once";
 
-/// A target for Headwater with four partitions, relative to a floor with the same number of
-/// concurrent objects.
+/// Returns a target for Headwater with four partitions, relative to an opendal floor that transfers
+/// four objects concurrently.
 const fn relative_to_opendal(
     floor: &'static str,
     label: &'static str,
@@ -89,7 +89,7 @@ const SYNCED: Bulk = Bulk {
     linger_ms: 1,
 };
 
-/// S7's load.
+/// The load of scenario S7, fan-out to eight readers.
 const FAN_OUT: Paced = Paced {
     records: Records {
         count: 50_000,
@@ -101,7 +101,7 @@ const FAN_OUT: Paced = Paced {
     linger_ms: 5,
 };
 
-/// S4's load.
+/// The load of scenario S4, end-to-end latency at a steady rate.
 const END_TO_END: Paced = Paced {
     records: Records {
         count: 400_000,

@@ -2,7 +2,7 @@
 
 use crate::systems::{Bulk, Paced, Records};
 
-/// The load of S1, on which others are based.
+/// The load of scenario S1 (bulk produce), from which the other scenarios' loads are derived.
 pub(crate) const BULK: Bulk = Bulk {
     records: Records {
         count: 1 << 20,
@@ -13,7 +13,6 @@ pub(crate) const BULK: Bulk = Bulk {
     linger_ms: 5,
 };
 
-/// A workload.
 #[derive(Clone, Copy)]
 pub(crate) enum Work {
     Bulk(Bulk),
@@ -52,7 +51,7 @@ impl Work {
     }
 }
 
-/// A baseline: `xtask floor` with these arguments.
+/// A baseline measurement without a broker, run as `xtask floor` with these arguments.
 pub(crate) struct Floor {
     pub(crate) name: &'static str,
     pub(crate) arguments: &'static [&'static str],

@@ -1,5 +1,5 @@
-//! Smoke test of the whole benchmark, from fetching the tools to writing the document: a short S1
-//! on all three systems.
+//! Smoke test of the whole benchmark, from fetching the tools to writing the document. Runs a short
+//! version of scenario S1 (bulk produce) on all three systems.
 
 use std::path::Path;
 use std::process::Command;

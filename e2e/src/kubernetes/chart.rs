@@ -32,7 +32,7 @@ impl Kubernetes {
             .len()
     }
 
-    /// Creates an empty namespace, removing anything left by an earlier run.
+    /// Creates an empty namespace, after removing anything left by an earlier run.
     pub(super) async fn fresh_namespace(&self) {
         if self.namespace_exists(NAMESPACE).await {
             helm(&[

@@ -60,8 +60,8 @@ impl Kubernetes {
             .await
     }
 
-    /// Like `not_ready`, but also waits until the message contains `words`. A container's
-    /// termination message may appear only after its second attempt.
+    /// Like `await_not_ready`, but also waits until the message contains `expected_text`. A
+    /// container's termination message may appear only after the container has been restarted once.
     pub async fn not_ready_with_message<K: HasConditions>(
         &self,
         namespace: &str,

@@ -109,7 +109,8 @@ impl Kubernetes {
 
     async fn acquire(permits: u32) -> Kubernetes {
         require(&[Tool::Kubectl, Tool::Helm]);
-        // Never the default context, which may be a cluster in use.
+        // Require an explicit `KUBECONFIG`, because the user's default context may point to a
+        // cluster that is in use.
         assert!(
             settings::env_var("KUBECONFIG").is_some(),
             "KUBECONFIG is not set: set it to a disposable cluster, or use `.ci/run prove`"
@@ -119,7 +120,7 @@ impl Kubernetes {
             .await
             .expect("it is never closed");
         let _preparing = PREPARING.lock().await;
-        // Another test may already have installed the provider.
+        // Ignore the error: another test may already have installed the crypto provider.
         let _ = rustls::crypto::ring::default_provider().install_default();
         // A client is tied to the runtime that created it, so each test has its own.
         let client = Client::try_default()

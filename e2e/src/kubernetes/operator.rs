@@ -13,7 +13,8 @@ use super::{Kubernetes, NAMESPACE};
 const OPERATOR_LABELS: &str = "app.kubernetes.io/component=operator";
 /// Name of the leader election Lease.
 const LEASE: &str = "headwater-operator";
-/// Duration for which a fake holder takes the Lease.
+/// Lease duration, in seconds, that `depose_operator` sets when it assigns the Lease to a fake
+/// holder.
 const DEPOSED_SECONDS: u32 = 5;
 
 impl Kubernetes {

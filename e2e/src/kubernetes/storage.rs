@@ -57,8 +57,9 @@ impl Kubernetes {
         }
     }
 
-    /// Acts as the volume resizer for a claim, because simple provisioners use directories and
-    /// never resize them. With a real resizer, the result is the same.
+    /// Sets the capacity of a claim and its volume to the requested size, as a volume resizer
+    /// would. Simple provisioners back volumes with directories and never resize them. If the
+    /// cluster has a real resizer, the result is the same.
     pub async fn resize_to_request(&self, claim: &str) {
         let claims = self.api::<PersistentVolumeClaim>(NAMESPACE);
         let found: PersistentVolumeClaim = self.get(NAMESPACE, claim).await;

@@ -5,13 +5,15 @@ use k8s_openapi::api::apps::v1::Deployment;
 
 use super::{Kubernetes, NAMESPACE, Object};
 
-/// Far longer than any wait on a healthy cluster.
+/// Timeout and poll interval of every wait. The timeout is far longer than any wait takes on a
+/// healthy cluster.
 const WAIT: Wait = Wait::seconds(180).every_ms(100);
 /// Time for which transient API server errors are retried.
 const API_RETRY: Wait = Wait::seconds(30).every_ms(100);
 
 impl Kubernetes {
-    /// Waits until a resource satisfies `holds`, and returns it. API server errors are retried.
+    /// Waits until a resource satisfies `predicate`, and returns the resource. API server errors
+    /// are retried.
     pub async fn await_condition<K: Object>(
         &self,
         namespace: &str,
@@ -40,7 +42,7 @@ impl Kubernetes {
             .await;
     }
 
-    /// Waits until a resource is gone.
+    /// Waits until a resource no longer exists.
     pub async fn await_gone<K: Object>(&self, namespace: &str, name: &str) {
         let api = self.api::<K>(namespace);
         let check = async || match api.get_opt(name).await {
@@ -52,8 +54,8 @@ impl Kubernetes {
         self.until(&description, namespace, check).await;
     }
 
-    /// Sends an idempotent request to the API server, with retries. Only statuses below 500 are
-    /// final, because a connection may break and a restarted server may not serve everything yet.
+    /// Sends an idempotent request to the API server. Retries connection errors and 5xx responses,
+    /// because a connection may break and a restarted server may not serve every API yet.
     pub(super) async fn with_retries<T>(
         &self,
         request: impl AsyncFn() -> kube::Result<T>,

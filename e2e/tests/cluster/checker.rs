@@ -94,8 +94,8 @@ impl Checker {
         violations
     }
 
-    /// For each of `moments`, returns the longest gap between a partition's acknowledgements, among
-    /// the gaps that ended between that moment and the next.
+    /// For each time in `moments`, returns the longest gap between two consecutive acknowledgements
+    /// of a partition. A gap counts toward the last of these times that is not after the gap's end.
     pub(crate) fn ack_gaps(&self, moments: &[Instant]) -> Vec<Duration> {
         let mut longest = vec![Duration::ZERO; moments.len()];
         for acked_at in self.acked_at.values() {

@@ -30,8 +30,8 @@ pub(crate) enum Fault {
 }
 
 impl Fault {
-    /// The repeating order of faults: five, three and two of each kind per ten. The first six
-    /// contain each kind twice.
+    /// The repeating order of faults. Of every ten, five kill a partition leader, three kill the
+    /// quorum leader and two freeze a leader. The first six contain each kind twice.
     pub(crate) const CYCLE: [Fault; 10] = [
         Fault::LeaderKilled,
         Fault::QuorumLeaderKilled,
@@ -45,8 +45,8 @@ impl Fault {
         Fault::LeaderKilled,
     ];
 
-    /// Injects the fault into a healthy cluster and waits until it is healthy again. The victim
-    /// must confirm the leader change. Returns the time the fault started.
+    /// Injects the fault into a healthy cluster, and waits until the affected broker reports newer
+    /// leader epochs and the cluster is healthy again. Returns the time the fault started.
     pub(crate) async fn inject(
         self,
         cluster: &mut Cluster,
@@ -92,8 +92,8 @@ async fn kill(victim: &mut Broker, downtime: Duration) {
 /// Freezes a broker while the others, if any, take over its partitions. Returns the time the freeze
 /// started.
 ///
-/// An `acks=leader` record is pending when it resumes. If the broker acknowledged it under its old
-/// leadership, the record would be lost.
+/// An `acks=leader` record is sent to the frozen broker just before it resumes. If the broker
+/// acknowledged that record as if it were still the leader, the record would be lost.
 async fn freeze(
     cluster: &Cluster,
     victim: i32,

@@ -129,12 +129,14 @@ fn a_lost_quorum_does_not_count_as_a_blocked_upload() {
         report
     };
     std::thread::scope(|scope| {
-        // The lease outlasts the quorum, so a segment is uploaded but its commit fails.
+        // The leader's lease lasts longer than the quorum, so it still uploads a segment, but
+        // cannot commit the new tier head.
         scope.spawn(|| produce(survivor, "one", 300, "--batch-size 8KiB"));
         WAIT.until_blocking("the quorum is lost", || {
             report(survivor).contains("QUORUM_LOST")
         });
-        // A later command waits for the quorum as long as the commit does.
+        // Wait for that commit to time out, by issuing a later command that waits for the quorum
+        // equally long.
         let create = ["topic", "create", "later", "--timeout", "11s"];
         assert!(!headwater(&survivor.endpoint(), &create).status.success());
         report(survivor);
@@ -181,8 +183,9 @@ mod long {
         client.append("t", 0, None, records).await.unwrap();
     }
 
-    /// A broker first sees a group when the group is new or its coordinator has moved there. Here
-    /// that happens every few seconds, including just before a window ends.
+    /// A broker first sees a group when the group is created or its coordinator moves to that
+    /// broker. This test creates a group every few seconds, so one is first seen just before an
+    /// observation window ends.
     #[tokio::test(flavor = "multi_thread")]
     #[ignore = "needs a broker process, and the five minutes of one window of group findings"]
     async fn a_group_that_keeps_committing_is_not_stuck_at_a_new_coordinator() {
@@ -190,7 +193,8 @@ mod long {
         run(&broker, "topic create t --partitions 1");
         let client = broker.client().await;
         append(&client).await;
-        // The finding about this group shows that the window has ended.
+        // This group rebalances constantly. Its `GROUP_RESTLESS` finding shows that the window has
+        // ended.
         let _resident = join(&client, "restless").await;
         let (mut members, mut groups) = (VecDeque::new(), 0);
         let round = async || {

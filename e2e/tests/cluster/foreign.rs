@@ -14,7 +14,8 @@ fn signal_all(cluster: &Cluster, signal: Signal) {
     }
 }
 
-/// A cluster whose brokers 2 and 3 are frozen and whose broker 1 is gone, with the options of that broker.
+/// Starts a cluster, removes broker 1 and freezes brokers 2 and 3. Also returns the options of
+/// broker 1.
 async fn cluster_without_broker_1() -> (Cluster, BrokerOptions) {
     let mut old = Cluster::start(3).await;
     await_voters(&old.brokers[&2], &[1, 2, 3]).await;

@@ -1,4 +1,5 @@
-//! Forwarded batches that exhaust the leader's memory do not block the replication that frees it.
+//! Forwarded batches that exhaust the leader's memory do not block replication, which is needed to
+//! free that memory.
 
 use headwater_client::types::TopicConfig;
 use headwater_e2e::{BrokerOptions, free_port, headwater, start_cluster};
@@ -12,7 +13,8 @@ const PRODUCE: &str = "perf produce --topic t --record-size 64KiB --count 300 --
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs three broker processes, and is slow"]
 async fn producing_through_both_followers_does_not_deadlock() {
-    // Nothing listens at the advertised ports, so clients stay with their first broker.
+    // Nothing listens at the advertised ports, so clients cannot reach the leader directly and
+    // their batches are forwarded.
     let options = |_| BrokerOptions {
         settings: vec![
             format!("listen.advertised=127.0.0.1:{}", free_port()),

@@ -45,7 +45,7 @@ impl Cluster {
             let id = admin.cluster().await.expect("it is ready").broker_id;
             assert!(
                 cluster.brokers.insert(id, broker).is_none(),
-                "two have id {id}"
+                "two brokers have id {id}"
             );
         }
         let admin = cluster.client().await.admin();

@@ -1,4 +1,5 @@
-//! Clients leave a broker that is partitioned from the quorum, but stay with a lone survivor.
+//! Clients disconnect from a broker that is partitioned from the quorum, but keep using the last
+//! surviving broker of a cluster.
 
 use std::process::Command;
 use std::time::Duration;
@@ -21,7 +22,8 @@ const PARTITIONS: u32 = 3;
 const GROUPS: usize = 6;
 const TIMEOUT: Duration = Duration::from_secs(40);
 
-/// Relays from a port of 127.0.0.2 to `target`. While `is_open` is false, connections stay silent.
+/// Relays from a port of 127.0.0.2 to `target`. While `is_open` is false, connections stay open but
+/// no bytes are forwarded.
 pub(crate) async fn relay(port: u16, target: String, is_open: watch::Receiver<bool>) {
     let listener = TcpListener::bind(("127.0.0.2", port)).await.unwrap();
     tokio::spawn(async move {

@@ -17,8 +17,8 @@ const KEYS: usize = 8;
 /// Delay between a sender's records. It keeps the load of a long run with many faults within
 /// memory.
 const SEND_INTERVAL: Duration = Duration::from_millis(5);
-/// Padding of most records, and of one in a hundred. Small and large records take different paths
-/// to the disk.
+/// Padding sizes: the first for most records, the second for one in a hundred. Small and large
+/// records take different paths to the disk.
 const PADDING_BYTES: [usize; 2] = [100, 20_000];
 
 /// Producers running in the background.

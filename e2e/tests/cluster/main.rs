@@ -56,7 +56,7 @@ async fn three_brokers_keep_acknowledged_records() {
     run_faults_under_load(3).await;
 }
 
-/// As in an upgrade: each broker is stopped gracefully and started again.
+/// A rolling restart as in an upgrade: each broker is stopped gracefully and started again.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs three broker processes, and is slow"]
 async fn a_rolling_restart_fails_no_record() {

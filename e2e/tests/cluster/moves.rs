@@ -49,7 +49,8 @@ async fn a_move_obeys_its_rate_limit() {
     let started = Instant::now();
     run(&brokers[0], "cluster move t 0 --to 2 --yes --wait");
     let took = started.elapsed();
-    // The initial burst and the last message of the 8 MiB are not throttled.
+    // The log has 8 MiB, but the initial burst and the last message are not throttled, so the bound
+    // is less than 8 s.
     assert!(took >= Duration::from_secs(5), "it took only {took:?}");
     assert_eq!(read_all(&client, "t").await.len(), RECORDS);
 }

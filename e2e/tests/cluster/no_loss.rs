@@ -132,7 +132,7 @@ fn deleted_records_stay_deleted_after_a_failover() {
 #[test]
 #[ignore = "needs several broker processes, and is slow"]
 fn a_former_leader_rejoins_after_an_unclean_election_below_its_log_start() {
-    // Brokers 1 to 3 keep the quorum's majority.
+    // Use five brokers, so that brokers 1 to 3 keep the quorum available while 4 and 5 are stopped.
     let (mut brokers, _secret) = start(5, &[]);
     run(
         &brokers[0],

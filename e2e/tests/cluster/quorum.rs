@@ -68,8 +68,8 @@ async fn a_non_voter_copies_from_a_former_quorum_leader_on_its_new_port() {
     );
     run(&brokers[0], "cluster move t 0 --to 1 --yes --wait");
     produce(&brokers[0], "one", 10, "");
-    // Broker 4 has learned the address from broker 1's messages, and receives none once broker 1 is
-    // a follower.
+    // Broker 4 learned broker 1's address from its quorum messages. Once broker 1 is no longer the
+    // quorum leader, it sends none to broker 4, which must learn the new address another way.
     brokers[0].kill();
     wait_until_live(&brokers[3], 3);
     change_internal_port(&mut brokers[0]);
@@ -106,7 +106,8 @@ fn peers_do_not_use_up_the_connection_limit_of_the_internal_listener() {
     let (brokers, _secret) = start(3, &[]);
     let connect = |number| {
         let mut stream = TcpStream::connect(internal_address(&brokers[0])).unwrap();
-        // HTTP/2's preface. The server sends its settings, or closes the connection.
+        // Send HTTP/2's connection preface. The server responds with its settings if it accepts the
+        // connection, and otherwise closes it.
         let accepted = stream
             .write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
             .and_then(|()| stream.read_exact(&mut [0; 9]));

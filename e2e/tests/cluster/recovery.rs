@@ -40,7 +40,8 @@ async fn a_broker_with_a_damaged_log_or_vote_rejoins_with_its_partitions() {
         "topic create t --partitions 3 --replication-factor 1",
     );
     produce(&brokers[0]);
-    // The second round needs the vote of the broker that rejoined in the first.
+    // The second iteration only succeeds if the broker that rejoined in the first one can vote
+    // again.
     for (index, file) in [(2, "metadata/log"), (0, "metadata/vote")] {
         brokers[index].kill();
         let path = brokers[index].data_dir().join(file);

@@ -1,4 +1,5 @@
-//! librdkafka starts a new producer epoch after OUT_OF_ORDER_SEQUENCE_NUMBER, and then duplicates records.
+//! A batch that follows a rejected one must get a retryable error. After
+//! `OUT_OF_ORDER_SEQUENCE_NUMBER`, librdkafka starts a new producer epoch and duplicates records.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -37,7 +38,8 @@ fn produce(kafka: &mut TcpStream, base_sequence: i32) -> i16 {
     kafka.read_exact(&mut length).unwrap();
     let mut response = vec![0; u32::from_be_bytes(length) as usize];
     kafka.read_exact(&mut response).unwrap();
-    // After the correlation id, the topic count and name, and the partition count and index.
+    // The error code comes after the correlation id, the topic count and name, and the partition
+    // count and index.
     i16::from_be_bytes([response[19], response[20]])
 }
 

@@ -61,7 +61,8 @@ fn a_longer_log_outside_of_the_isr_wins_over_a_restored_leader() {
     wait_for_isr(&brokers[0], &[1, 2, 3]);
     run(&brokers[0], "cluster move t 0 --to 3,1,2 --yes --wait");
     produce(&brokers[0], "two", 300, "");
-    // The next record tells broker 2 that all earlier ones are committed.
+    // Broker 2 learns the high watermark with its next fetch, so one more record makes it see all
+    // earlier ones as committed.
     produce(&brokers[0], "end", 1, "");
     brokers[1].stop();
     wait_for_isr(&brokers[0], &[1, 3]);

@@ -64,7 +64,7 @@ async fn upgrade(released: PathBuf) {
         for level in feature_levels(&fleet).await {
             assert!(
                 level < FEATURE_LEVEL,
-                "level {level} beside a released broker"
+                "feature level {level} while a broker of the last release is running"
             );
         }
         Operation::Upgrade(id)
@@ -88,8 +88,9 @@ async fn upgrade(released: PathBuf) {
     consume_as_group(&fleet, &tools[1], &mut group_offset);
 }
 
-/// Copies replicas between released and upgraded brokers in both directions. Only the busy topic moves: a released
-/// leader loses the records of an idle partition whose replica leaves and returns.
+/// Moves replicas between old and upgraded brokers in both directions. Only the busy topic is
+/// moved, because of a bug in the last release: its leader loses the records of an idle partition
+/// whose replica is moved away and back.
 async fn administer(fleet: &mut Fleet, records: &mut Records, upgraded: i32) {
     let ids: Vec<i32> = fleet.brokers.keys().copied().collect();
     let next = ids[(ids.iter().position(|id| *id == upgraded).unwrap() + 1) % ids.len()];
@@ -134,7 +135,8 @@ async fn feature_levels(fleet: &Fleet) -> Vec<i32> {
     levels
 }
 
-/// Waits until an idle topic has uploaded segments, so that the upgrade finds some.
+/// Waits until an idle topic has uploaded segments, so that the upgrade runs with data already in
+/// the tier.
 async fn tier_has_records(fleet: &Fleet) {
     let leader = topic(&fleet.settled(|_| true).await, IDLE[1]).partitions[0].leader;
     let admin = fleet.brokers[&leader].client().await.admin();
@@ -147,7 +149,8 @@ async fn tier_has_records(fleet: &Fleet) {
     .await;
 }
 
-/// The group resumes exactly at its committed offset.
+/// Consumes with the CLI as a group member, and asserts that the group resumes exactly at its
+/// committed offset.
 fn consume_as_group(fleet: &Fleet, tool: &Path, offset: &mut usize) {
     let endpoint = fleet.brokers.values().next().unwrap().endpoint();
     let line = format!(

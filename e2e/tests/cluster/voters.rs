@@ -11,7 +11,8 @@ use crate::fixture::{WAIT, run};
 use crate::isolation::relay;
 use crate::quorum::{await_voters, set};
 
-/// The window in which the test can cut the link before a message arrives.
+/// Delay that the relay adds to each request. It gives the test time to drop the link before a
+/// message arrives.
 const DELAY: Duration = Duration::from_millis(200);
 
 /// Relays from a port on 127.0.0.2 to `target` and delays requests. Drops them while `is_open` is
@@ -107,7 +108,7 @@ mod long {
         std::fs::create_dir(metadata.join("log.new")).unwrap();
         let endpoint = format!("http://{}", brokers[0].endpoint());
         let service = ProducerServiceClient::connect(endpoint).await.unwrap();
-        // 10 MB of names.
+        // Register 10 MB of producer names, so that the metadata log needs compaction.
         for _ in 0..250 {
             let init = |number: u32| {
                 let (mut service, producer_name) = (service.clone(), format!("{number:0200}"));

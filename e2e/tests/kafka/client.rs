@@ -92,7 +92,7 @@ impl KafkaClient {
             .collect()
     }
 
-    /// Starts a step.
+    /// Starts the client process for one test step, such as producing or consuming.
     pub(crate) fn start(&self, bootstrap: &str, args: &[&str]) -> Step {
         let scratch = tempfile::tempdir().unwrap();
         let stderr = File::create(scratch.path().join(STDERR_FILE)).unwrap();
@@ -173,7 +173,7 @@ impl Step {
         output
     }
 
-    /// Kills it and returns its remaining lines.
+    /// Kills the client and returns its remaining output lines.
     pub(crate) async fn kill<T: DeserializeOwned>(mut self) -> Vec<T> {
         self.process.kill();
         self.remaining().await

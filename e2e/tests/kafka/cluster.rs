@@ -75,7 +75,8 @@ impl Cluster {
         for broker in &mut self.brokers {
             broker.kill();
         }
-        // A broker is ready only when a majority runs.
+        // Restart them concurrently, because a broker becomes ready only once a majority is
+        // running.
         std::thread::scope(|scope| {
             for broker in &mut self.brokers {
                 scope.spawn(|| broker.restart());

@@ -20,7 +20,8 @@ pub(crate) async fn a_member_survives_a_restart_of_each_broker(client: &KafkaCli
     let mut end = ROUND;
     member.catch_up(&cluster, end).await;
     for index in 0..3 {
-        // The member may be fetching or committing these when the broker goes down.
+        // The member may be fetching these records, or committing their offsets, when the broker
+        // goes down.
         cluster.produce(PARTITIONS, ROUND).await;
         match index {
             1 => drop(cluster.brokers[index].kill()),
@@ -60,16 +61,18 @@ pub(crate) async fn a_member_retries_an_offset_fetch_at_the_new_coordinator(clie
 /// A running member, and the offsets that it may deliver next.
 struct Member {
     step: Step,
-    /// Per partition, the first offset that it has not delivered.
+    /// For each partition, the first offset that the member has not delivered yet.
     next: [u64; PARTITIONS as usize],
     /// The group's offset in all partitions at the end of the last round.
     committed: u64,
-    /// The same one round earlier. Redeliveries from before the last commit may still be in the pipe.
+    /// The group's offset one round earlier, and thus the lowest offset that may be redelivered.
+    /// Records that were redelivered before the last commit may still be waiting in the member's
+    /// output pipe.
     redelivery_min: u64,
 }
 
 impl Member {
-    /// Starts it in a group that has committed a part of the first round.
+    /// Starts the member in a group whose committed offsets are in the middle of the first round.
     async fn start(cluster: &Cluster, client: &KafkaClient) -> Member {
         cluster.produce(PARTITIONS, ROUND).await;
         let (admin, topics) = (cluster.client.admin(), [(TOPIC.to_owned(), Vec::new())]);
@@ -86,7 +89,7 @@ impl Member {
         }
     }
 
-    /// Waits until it has delivered and committed all partitions up to `end`.
+    /// Waits until the member has delivered and committed all partitions up to `end`.
     async fn catch_up(&mut self, cluster: &Cluster, end: u64) {
         self.committed_offsets(cluster).await;
         while self.next.iter().any(|next| *next < end) {
@@ -108,7 +111,7 @@ impl Member {
         self.redelivery_min = std::mem::replace(&mut self.committed, end);
     }
 
-    /// Panics if a commit of an earlier round is lost.
+    /// Returns the group's committed offsets. Panics if a commit of an earlier round is lost.
     async fn committed_offsets(&self, cluster: &Cluster) -> Vec<u64> {
         let offsets = cluster.committed().await;
         let kept = offsets.iter().filter(|offset| **offset >= self.committed);

@@ -12,8 +12,8 @@ use crate::client::{ConsumedRecord, Delivery, InputRecord, KafkaClient};
 pub(crate) const TOPIC: &str = "orders";
 pub(crate) const PARTITIONS: u32 = 2;
 
-/// If set, all scenarios run against three brokers with this value for `listen.kafka_brokers`. With
-/// `one`, a client connects to only one of them.
+/// Name of an environment variable. If it is set, all scenarios run against three brokers, with its
+/// value as `listen.kafka_brokers`. With `one`, a client connects to only one of them.
 const BROKERS: &str = "HEADWATER_KAFKA_BROKERS";
 
 /// Returns whether all three brokers are advertised to clients.

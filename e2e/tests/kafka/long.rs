@@ -1,4 +1,5 @@
-//! Failures and large groups on three brokers, each with the client that is strictest about it.
+//! Tests of failures and large groups on three brokers. Each test uses the client that is strictest
+//! about the behaviour in question.
 
 use headwater_client::types::TopicConfig;
 use headwater_wait::observe;
@@ -33,7 +34,8 @@ async fn stops_and_kills_cause_no_loss_no_duplicate_and_no_rebalance() {
     for round in 0..7 {
         let records = LIBRDKAFKA.records(round * ROUND..(round + 1) * ROUND);
         producer.send(&records);
-        // Stops each broker, kills each, and then kills all.
+        // Rounds 0 to 2 stop one broker each, rounds 3 to 5 kill one each, and the last round kills
+        // all.
         if round < 6 {
             let broker = &mut cluster.brokers[round as usize % 3];
             match round {
@@ -113,7 +115,8 @@ async fn cooperative_members_that_join_one_by_one_read_nothing_twice() {
     assert_eq!(positions, all.collect::<Vec<_>>());
 }
 
-/// The clients remember leader epochs that are higher than those of the new topic.
+/// The clients have cached leader epochs from the deleted topic, which are higher than a new topic
+/// would normally start with.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs the clients that clients/kafka/install installs"]
 async fn clients_follow_a_topic_that_is_recreated_after_leader_changes() {

@@ -50,13 +50,15 @@ macro_rules! matrix {
     )*};
 }
 
-// aiokafka, kcat and librdkafka do not retry an `OffsetFetch` after `NOT_COORDINATOR`, on Kafka either.
+// aiokafka, kcat and librdkafka do not retry an `OffsetFetch` after `NOT_COORDINATOR`, so they skip
+// that scenario. They behave the same against Apache Kafka.
 matrix! {
     aiokafka: KafkaClient::named("aiokafka"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [];
-    // Its producer fails for a recreated topic on Kafka too, because it keeps the old topic id.
+    // franz-go's producer keeps the old topic id, so it fails for a recreated topic, also against
+    // Apache Kafka.
     franz_go: KafkaClient::named("franz-go"), [
         topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_rejected
@@ -79,7 +81,7 @@ matrix! {
         topics_can_be_administered a_lost_response_causes_no_duplicate
         a_transaction_is_rejected a_producer_survives_a_recreated_topic
     ], [a_member_retries_an_offset_fetch_at_the_new_coordinator];
-    // It reports deliveries only when its input ends or its buffer is full.
+    // kcat reports deliveries only when its input ends or its buffer is full.
     kcat: KafkaClient { supports_timestamps: false, ..KafkaClient::named("kcat") }, [
         a_lost_response_causes_no_duplicate a_transaction_is_rejected
     ], [];

@@ -31,7 +31,7 @@ pub(crate) async fn records_round_trip(client: &KafkaClient) {
     }
     let codecs = CODECS.iter().map(|codec| (*codec).to_owned());
     assert_eq!(compressions(&fixture.client).await, codecs.collect());
-    // From the start, then from the middle of a batch.
+    // Look up two timestamps: that of the first record, and one in the middle of a batch.
     for since in [sent[0].timestamp, sent[sent.len() / 2 + 3].timestamp] {
         let sent = sorted(sent.clone());
         let partitions = sent.chunk_by(|one, next| one.partition == next.partition);
@@ -160,7 +160,8 @@ pub(crate) async fn topics_can_be_administered(client: &KafkaClient) {
         json!({"partitions": 4, "max.message.bytes": "2000000", "retention.ms": "3600000"}),
         json!({"exists": false}),
     ];
-    // A client that knows several brokers may query one that has not applied its change yet.
+    // A client that knows several brokers may query one that has not yet applied the client's
+    // change, so allow several attempts.
     let attempts = if fixture::advertises_all_brokers() {
         10
     } else {
@@ -192,7 +193,8 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
     step.send(before);
     arrivals.next_batch().await.unwrap();
     fixture.broker.kill();
-    // A client may take no input while the broker is down, so the restart must not wait for the pipe.
+    // A client may stop reading its input while the broker is down. Send from another thread, so
+    // that a full pipe does not block the restart.
     std::thread::scope(|scope| {
         scope.spawn(|| step.send(after));
         fixture.broker.restart();
@@ -223,7 +225,8 @@ pub(crate) async fn a_killed_broker_loses_nothing(client: &KafkaClient) {
     }
 }
 
-/// The producer continues its sequence in a partition that has never seen it.
+/// After the topic is recreated, the producer continues its sequence numbers in a partition that
+/// has no state for it.
 pub(crate) async fn a_producer_survives_a_recreated_topic(client: &KafkaClient) {
     let fixture = Fixture::new().await;
     let mut step = client.start(&fixture.bootstrap, &["produce", TOPIC, "none"]);
@@ -268,7 +271,7 @@ pub(crate) async fn a_transaction_is_rejected(client: &KafkaClient) {
     let output: Vec<Value> = client.run(&fixture.bootstrap, &["transact", TOPIC]).await;
     let error = output.first().expect("it fails")["error"].to_string();
     let expected = match client.name {
-        // It replaces the broker's error with its own.
+        // KafkaJS replaces the broker's error message with its own.
         "kafkajs" => "failed to find group coordinator",
         _ => "authoriz",
     };

@@ -9,12 +9,12 @@ use crate::servers::{Apache, Headwater};
 /// The options of Kafka's start script.
 const SERVER_JVM_OPTIONS: &str = "-Xmx1G -Xms1G -server -XX:+UseG1GC -XX:MaxGCPauseMillis=20 \
     -XX:InitiatingHeapOccupancyPercent=35 -XX:+ExplicitGCInvokesConcurrent -XX:MaxInlineLevel=15";
-/// Records of 1 KiB per second.
+/// Produce rate, in 1 KiB records per second.
 const RATE: u64 = 5_000;
 const WARM_UP: u64 = 60 * RATE;
 const MEASURED: u64 = 30 * RATE;
-/// The producer reports every five seconds, and must still be running at the report that ends the
-/// measurement.
+/// Total number of records. It includes ten extra seconds, because the producer reports only every
+/// five seconds and must still be running at the report that ends the measurement.
 const RECORDS: u64 = WARM_UP + MEASURED + 10 * RATE;
 /// Number of unmeasured reads before the measured one.
 const WARM_UP_READS: usize = 2;

@@ -115,8 +115,8 @@ fn capture(bootstrap: &str, connector: &Value, execute: impl Fn(&str)) {
     ];
     expect(&mut process, &streamed);
 
-    // A new worker takes no snapshot. MariaDB's connector needs its schema history to decode the
-    // first row.
+    // The next worker takes no new snapshot of the table. MariaDB's connector must then read its
+    // schema history topic to decode the first inserted row.
     process.stop();
     execute("insert into shop.items values (3, 'honey')");
     execute("alter table shop.items add column price int");

@@ -23,7 +23,8 @@ const CLIENTS: [&str; 11] = [
     "kafka-python-2.0",
 ];
 
-/// The steps whose output differs. `docs/clients.md` has the same list.
+/// Whether a step's output is expected to differ between the two servers. `docs/clients.md` has the
+/// same list.
 fn differs(client: &str, step: &str) -> bool {
     // These clients show the broker's own error message.
     step == "transaction"

@@ -1,4 +1,5 @@
-//! MirrorMaker 2 moves topics and a group from Apache Kafka to Headwater, with the file of `docs/clients.md`.
+//! MirrorMaker 2 moves topics and a group from Apache Kafka to Headwater, using the configuration
+//! file shown in `docs/clients.md`.
 
 use std::path::Path;
 
@@ -106,7 +107,8 @@ fn topics_arrive_with_their_records_and_settings() {
     assert_eq!(mirrored, source);
 }
 
-/// Starts MirrorMaker 2 with the documented file and `more` settings.
+/// Starts MirrorMaker 2 with the configuration file from `docs/clients.md`, plus the settings in
+/// `more`.
 fn start_mirror(directory: &Path, old: &str, new: &str, more: &str) -> Job {
     let page = std::fs::read_to_string(repository().join("docs/clients.md")).unwrap();
     let documented = page

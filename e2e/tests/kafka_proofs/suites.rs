@@ -14,7 +14,7 @@ use headwater_e2e::{BrokerOptions, free_port, kafka_clients, repository, start_c
 
 use crate::job::{Job, properties};
 
-/// Tests run concurrently. They mostly wait.
+/// Number of tests that run concurrently. They spend most of their time waiting.
 const PARALLEL: usize = 8;
 /// librdkafka's test of cooperative rebalancing takes over ten minutes.
 const TEST_TIME_MAX: Duration = Duration::from_secs(1200);
@@ -119,7 +119,8 @@ fn with_cluster(settings: &[&str], work: impl FnOnce(&str)) {
     work(&listeners.join(","));
 }
 
-/// `has_run` uses a test's output to distinguish one that passed from one that skipped itself.
+/// Runs the tests concurrently, and asserts that none fails and at least one passes. `has_run` gets
+/// the output of a successful test, and returns `false` if the test skipped itself.
 fn run(
     mut tests: BTreeSet<String>,
     command: impl Fn(&str) -> Command + Sync,

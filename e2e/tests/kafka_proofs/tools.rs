@@ -13,13 +13,14 @@ const OFFSETS: &str = "org.apache.kafka.tools.GetOffsetShell";
 /// Standard input of every tool. Only the producer reads it.
 const RECORDS: &str = "tea\nmilk\nhoney\n";
 
-/// Each tool, its arguments, and a part of its output with white space collapsed.
+/// The steps to run: each has a tool, its arguments, and a substring expected in its output after
+/// white space is collapsed.
 #[rustfmt::skip]
 const STEPS: [(&str, &str, &str); 13] = [
     (TOPICS, "--create --topic orders --partitions 1", "Created topic orders."),
     (PRODUCER, "--topic orders", ""),
     (CONSUMER, "--topic orders --group billing --from-beginning --max-messages 2", "tea milk"),
-    // The committed offset, the log end offset and the lag.
+    // The expected numbers are the partition, the committed offset, the log end offset and the lag.
     (GROUPS, "--describe --group billing", "billing orders 0 2 3 1"),
     (GROUPS, "--reset-offsets --group billing --topic orders --to-offset 1 --execute", "billing orders 0 1"),
     (CONSUMER, "--topic orders --group billing --max-messages 2", "milk honey"),

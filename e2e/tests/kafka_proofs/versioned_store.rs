@@ -63,12 +63,14 @@ fn check(bootstrap: &str) {
     order(&mut application, 10, "current", 4);
     order(&mut application, 25, "late", 3);
 
-    // The next instance restores both versions from the changelog topic.
+    // Delete the local state, so that the next instance must restore both prices from the changelog
+    // topic.
     application.stop();
     std::fs::remove_dir_all(state).unwrap();
     order(&mut Job::start(&mut command, ""), 24, "restored", 3);
 
-    // The store's history retention of one hour, plus Streams' margin of one day.
+    // The changelog's compaction lag is the store's history retention of one hour, plus the margin
+    // of one day that Kafka Streams adds.
     let settings = &topic_settings(bootstrap)["shop-prices-changelog"];
     let lag = "min.compaction.lag.ms=90000000".to_owned();
     assert!(settings.contains(&lag), "{settings:?}");

@@ -15,7 +15,7 @@ pub(crate) struct Worker {
 }
 
 impl Worker {
-    /// Uses the settings required for a single broker, plus `more`.
+    /// Configures a worker with the settings required for a single broker, plus `extra_settings`.
     pub(crate) fn new(bootstrap: &str, more: &str) -> Worker {
         let url = format!("http://127.0.0.1:{}", free_port());
         let settings = format!(

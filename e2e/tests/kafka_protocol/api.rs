@@ -38,13 +38,16 @@ pub(crate) struct Template {
     pub(crate) states: Vec<State>,
     /// Strings that start with `$` are placeholders, see `state.rs`.
     pub(crate) body: Value,
-    /// Additional values for the field at a JSON pointer. They are sent in the first state only.
+    /// Additional values to test for the field at each JSON pointer. They are sent only in the
+    /// first of `states`.
     #[serde(default)]
     pub(crate) values: BTreeMap<String, Vec<Value>>,
-    /// Patterns of the changes that are not sent. `requests.yaml` gives the reasons.
+    /// Patterns for the names of generated changes that are skipped. `requests.yaml` gives the
+    /// reasons.
     #[serde(default)]
     pub(crate) skip: Vec<String>,
-    /// Skips boundary values, because another template covers them.
+    /// Whether to test only `values` and no generated boundary values, because another template
+    /// covers those.
     #[serde(default)]
     pub(crate) values_only: bool,
 }

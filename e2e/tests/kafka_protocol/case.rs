@@ -8,11 +8,13 @@ use crate::pattern::matches;
 use crate::schema::{Field, NIL_UUID, Type, complete, in_version};
 use crate::state::State;
 
-/// No partition, broker, epoch, generation or enum variant has this number.
+/// A number that does not identify any partition, broker, epoch, generation or enum variant in the
+/// test cluster.
 const UNKNOWN_NUMBER: i64 = 7;
 
 pub(crate) struct Case {
-    /// Unique together with the version, such as `stable-group: MemberId empty`.
+    /// The name of the case, such as `stable-group: MemberId empty`. Name and version together are
+    /// unique.
     pub(crate) name: String,
     /// The part of the name after the state.
     pub(crate) change: String,

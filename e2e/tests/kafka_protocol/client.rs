@@ -74,7 +74,8 @@ impl Client {
     /// Creates a topic like [`SHARED_TOPIC`], and returns its id once every broker knows it.
     pub(crate) fn create_topic(&mut self, name: &str) -> Value {
         let assignments = [0, 1].map(|it| json!({"PartitionIndex": it, "BrokerIds": [LEADER]}));
-        // The batch is old, and Kafka's retention uses its timestamp.
+        // Disable retention. The test batch has an old timestamp, so Kafka would otherwise delete
+        // it.
         let configs = json!([{"Name": "retention.ms", "Value": "-1"}]);
         let topic = json!({"Name": name, "NumPartitions": -1, "ReplicationFactor": -1,
             "Assignments": assignments, "Configs": configs});

@@ -1,8 +1,10 @@
-//! The differential test: the same raw requests go to three brokers of Headwater and of Apache Kafka.
+//! The differential test: the same raw requests are sent to a three-broker Headwater cluster and to
+//! a three-broker Apache Kafka cluster.
 //!
-//! `requests.yaml` has a valid request for each API, from which `case.rs` generates the cases. `recorded/` has Kafka's
-//! responses, and `differences.yaml` the permitted differences. `HEADWATER_APIS=Fetch,Produce` runs only these APIs.
-//! `HEADWATER_BLESS=1` makes the test in `long` record Kafka's responses again.
+//! `requests.yaml` has a valid request for each API, from which `case.rs` generates the cases.
+//! `recorded/` has Kafka's responses, and `differences.yaml` the permitted differences.
+//! `HEADWATER_APIS=Fetch,Produce` runs only these APIs. `HEADWATER_BLESS=1` makes the test in
+//! `long` record Kafka's responses again.
 #![allow(clippy::print_stderr, reason = "tests print their progress")]
 
 mod api;
@@ -86,7 +88,8 @@ fn assert_every_advertised_version_has_cases(ports: &[u16]) {
     let response = Client::new(ports).call(LEADER, "ApiVersions", 0, &json!({}));
     let advertised = response["ApiKeys"].as_array().unwrap().iter().map(|api| {
         let number = |field: &str| api[field].as_i64().unwrap() as i16;
-        // Like Kafka, Headwater advertises Produce from version 0 for librdkafka's sake, and serves it from 3.
+        // Like Kafka, Headwater advertises Produce from version 0 as a workaround for librdkafka,
+        // but serves it only from version 3.
         let oldest = if number("ApiKey") == 0 { 3 } else { 0 };
         let versions = number("MinVersion").max(oldest)..=number("MaxVersion");
         (number("ApiKey"), versions.collect())

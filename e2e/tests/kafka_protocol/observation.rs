@@ -89,7 +89,7 @@ impl Normalizer<'_> {
     fn belongs_to_case(&self, item: &Value) -> bool {
         match self.api.name.as_str() {
             "ListGroups" => self.fixture.placeholder_of(&item["GroupId"]).is_some(),
-            // DescribeConfigs compares the defaults.
+            // Omit settings that have their default value. The DescribeConfigs cases compare those.
             "CreateTopics" => item["ConfigSource"] != DEFAULT_CONFIG,
             _ => true,
         }

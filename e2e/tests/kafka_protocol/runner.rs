@@ -16,7 +16,8 @@ use crate::observation::{Normalizer, Observation, prefixed};
 use crate::state::{Fixture, State};
 
 const THREADS: u64 = 8;
-/// The outcome of a case that timed out or could not be prepared. It is never permitted.
+/// The outcome of a case that timed out or could not be prepared. It always fails the test, even if
+/// `differences.yaml` permits a difference for the case.
 pub(crate) const PANICKED: &str = "the test panicked";
 
 /// Keyed by case name and version.
@@ -58,13 +59,14 @@ impl Runner {
 
     pub(crate) fn run(&mut self, api: &Api) -> Observations {
         let cases = cases(api);
-        // Not earlier, or Kafka's offsets topic would appear in listings of all topics.
+        // Load the coordinators only when a case first needs a group. Loading creates Kafka's
+        // offsets topic, which would otherwise appear in the earlier cases that list all topics.
         if !self.has_coordinators && cases.iter().any(|case| case.state.has_group()) {
             Client::new(&self.ports).load_coordinators();
             self.has_coordinators = true;
         }
-        // Cases with the same change can interfere, as in the group with the empty id, so they run
-        // sequentially on one thread.
+        // Cases with the same change can interfere with each other: for example, all cases with an
+        // empty group id share one group. They therefore run sequentially on the same thread.
         let mut queues: BTreeMap<u64, Vec<&Case>> = BTreeMap::new();
         for case in &cases {
             let mut hasher = DefaultHasher::new();

@@ -29,16 +29,17 @@ pub(crate) enum State {
     /// The request goes to a broker that does not lead the written topic.
     WrongBroker,
     MissingGroup,
-    /// Has a committed offset, like all of the following, and never had a member.
+    /// A group that has never had a member. Like all the group states below, it has a committed
+    /// offset.
     EmptyGroup,
-    /// Its only member has left.
+    /// A group whose only member has left.
     AbandonedGroup,
-    /// Its only member has joined and not yet sent SyncGroup.
+    /// A group whose only member has joined and has not yet sent SyncGroup.
     CompletingGroup,
     StableGroup,
-    /// Stable, with a static member.
+    /// A stable group with a static member.
     StaticGroup,
-    /// A second member is waiting for the first to rejoin.
+    /// A group in which a second member is waiting for the first to rejoin.
     RebalancingGroup,
     /// The request goes to a broker that does not coordinate the group.
     WrongCoordinator,
@@ -62,11 +63,12 @@ impl State {
 
 /// The prepared state of one case.
 pub(crate) struct Fixture {
-    /// Makes names unique.
+    /// The case's number, which makes its topic and group names unique.
     number: usize,
     /// Placeholders and their values.
     bindings: Vec<(String, Value)>,
-    /// The connections of members that wait for a rebalance. Headwater drops a new member that disconnects.
+    /// The connections of members that wait for a rebalance. They must stay open, because Headwater
+    /// removes a new member that disconnects.
     pub(crate) waiting_members: Vec<Connection>,
 }
 

@@ -51,7 +51,7 @@ async fn a_broker_deleted_under_load_returns_with_everything_acknowledged() {
         history.unknown_count()
     );
     expect_intact(&client, &name, &history).await;
-    assert!(1_000 < history.acked_count(), "there was hardly any load");
+    assert!(1_000 < history.acked_count(), "too few records were acknowledged for the test to be meaningful");
     assert_eq!(
         history.unknown_count(),
         0,

@@ -30,7 +30,8 @@ async fn one_screen_shows_a_cluster_and_an_imported_context_reaches_it() {
     ] {
         assert!(screen.contains(part), "the screen lacks {part}:\n{screen}");
     }
-    // Every broker start causes such warnings. They are hidden once the Cluster is Ready.
+    // Every broker start causes these warning events. The command hides them once the Cluster is
+    // Ready.
     for part in ["FailedScheduling", "Unhealthy"] {
         assert!(!screen.contains(part), "the screen has {part}:\n{screen}");
     }

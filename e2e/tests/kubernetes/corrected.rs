@@ -32,7 +32,8 @@ async fn immutable_field_that_never_took_effect_can_be_corrected() {
     let claim: PersistentVolumeClaim = kube.get(NAMESPACE, "data-corrected-0").await;
     let class = claim.spec.unwrap().storage_class_name.unwrap();
 
-    // The class that was the default may be set explicitly later, but no other.
+    // `className` may later be set explicitly to the default class that the volume got, but not to
+    // any other class.
     let broker = uid(&kube.broker("corrected").await);
     let of_class = |class: &str| format!("{{storage: {{size: 1Gi, className: {class}}}}}");
     apply(&of_class("e2e-other")).await;
@@ -49,9 +50,10 @@ async fn immutable_field_that_never_took_effect_can_be_corrected() {
         .await;
     kube.start_cluster("corrected", GOOD).await;
     let after = uid(&kube.broker("corrected").await);
-    assert_eq!(after, broker, "the broker was restarted for nothing");
+    assert_eq!(after, broker, "the broker was restarted unnecessarily");
 
-    // A tier that the broker runs with, but whose object store has never responded.
+    // A tier that the broker has started with can still be removed, as long as its object store has
+    // never responded.
     let secret = "{apiVersion: v1, kind: Secret, metadata: {name: some-key}, stringData: {access_key_id: a, \
                   secret_access_key: b}}";
     kube.apply(NAMESPACE, secret).await.unwrap();

@@ -24,7 +24,7 @@ async fn a_day_of_flights_goes_in_and_comes_back_through_one_forwarded_port() {
     eprintln!("Cluster and Topic of {PARTITIONS} partitions: Ready {took:?} after apply");
     assert!(
         took < READY_LIMIT,
-        "{READY_TARGET:?} are promised on a quiet machine"
+        "the documented time on an idle machine is {READY_TARGET:?}"
     );
 
     kubectl_shows_them();
@@ -191,7 +191,8 @@ async fn kubectl_scale_enforces_the_limit(kube: &Kubernetes) {
     kubectl(&scale).text();
 }
 
-/// A record value in base64, as gRPC JSON carries it, and as the CLI shows it.
+/// The value of one extra record: in base64 for gRPC's JSON mapping, and in plain text as the CLI
+/// prints it.
 const EXTRA_VALUE: (&str, &str) = ("b25lIG1vcmU=", "one more");
 
 fn produce_one_by_grpcurl(forward: &Forward) {

@@ -1,6 +1,7 @@
-//! Proofs that take too long for every change. `cargo xtask prove kubernetes` runs them.
+//! Tests that take too long to run for every change. `cargo xtask prove kubernetes` runs them.
 //!
-//! The outage needs `HEADWATER_E2E_API_STOP` and `HEADWATER_E2E_API_START`, the upgrade `HEADWATER_E2E_EARLIER`.
+//! The API outage test needs `HEADWATER_E2E_API_STOP` and `HEADWATER_E2E_API_START`. The upgrade
+//! test needs `HEADWATER_E2E_EARLIER`.
 
 mod api_outage;
 mod growth;

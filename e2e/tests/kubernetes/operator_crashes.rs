@@ -23,7 +23,8 @@ const DISRUPTIONS: [Disruption; 3] = [
     Disruption::Deleted,
 ];
 const TOPICS: u32 = 20;
-/// Stretches the work beyond the 2 s that an operator takes to notice the loss of its Lease.
+/// Delay after applying each Topic. It makes the work last longer than the 2 s that an operator
+/// takes to notice the loss of its Lease.
 const PAUSE_DEPOSED: Duration = Duration::from_millis(130);
 
 #[tokio::test(flavor = "multi_thread")]

@@ -34,7 +34,8 @@ async fn unmanaging_or_deleting_a_namespace_does_not_hang() {
         claim.await.expect("the claim stays");
 
         start_cluster("going").await;
-        // Kubernetes rechecks after half the pod's grace period, which is one minute.
+        // This takes about a minute, because Kubernetes rechecks a terminating namespace only after
+        // half of the pod's grace period.
         let start = Instant::now();
         kube.delete_namespace(other).await;
         let took = start.elapsed();

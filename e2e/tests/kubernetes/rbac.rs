@@ -60,7 +60,7 @@ const ALLOWED: &[Permission] = &[
 ];
 
 const DENIED: &[Permission] = &[
-    // Secrets are fetched by name.
+    // The operator fetches Secrets by name, so it needs no permission to list or watch them.
     (
         "list watch update deletecollection",
         "secrets",

@@ -17,7 +17,7 @@ const PARTITIONS: u32 = 2;
 /// Enough to fill several segments of the minimum size.
 const RECORDS: u32 = 20_000;
 const SEGMENT_BYTES: i64 = 64 << 10;
-/// Small segments and short intervals.
+/// Cluster spec fields that select small segments and short intervals.
 pub(crate) const QUICK: &str = "topicDefaults: {maxMessageBytes: 64Ki}, config: {topics.segment_bytes: 64KiB, tier.commit_interval: 250ms, \
                      storage.retention_check_interval: 200ms}";
 

@@ -1,4 +1,4 @@
-//! A Topic resource determines its topic, through valid changes and user mistakes.
+//! Tests that a topic follows its Topic resource, through valid changes and user mistakes.
 
 use std::time::Duration;
 
@@ -351,14 +351,15 @@ async fn the_older_of_two_resources_for_one_topic_wins() {
     assert!(message.contains(&full_name("older")), "{message}");
     assert_eq!(fixture.get_topic("contested").await.unwrap().partitions, 2);
 
-    // The younger resource does not own the topic, so deleting it keeps the topic.
+    // The younger resource does not own the topic, so deleting that resource does not delete the
+    // topic.
     fixture.delete("younger").await;
     assert_eq!(
         fixture.get_topic("contested").await.unwrap().topic_id,
         id(&older)
     );
 
-    // With another topic name, it gets its own topic.
+    // Once the younger resource names another topic, the conflict ends and that topic is created.
     kube.apply(NAMESPACE, &topic("younger", &spec))
         .await
         .unwrap();

@@ -76,7 +76,7 @@ async fn reinstalling_the_operator_loses_nothing_and_blocks_no_deletion() {
     history.merge(produce(&client, &name, PARTITIONS, 500).await);
     let kept: Cluster = kube.get(NAMESPACE, SHARED).await;
     assert_eq!((kept.uid(), &kept.spec), (resource.uid(), &resource.spec));
-    // The finalizer was removed, so this deletion does not wait for the operator.
+    // Uninstalling removed the finalizer, so this deletion does not wait for the operator.
     let released: Topic = kube.get(NAMESPACE, "dropped-later").await;
     assert!(
         released.finalizers().is_empty(),

@@ -39,7 +39,8 @@ pub(crate) struct Customers {
 }
 
 impl Customers {
-    /// Starts `count` customers that post `orders` each, as far as [`Customers::allow`] permits.
+    /// Starts `count` customers that each post `orders` orders. They only post as many as
+    /// [`Customers::allow`] has permitted.
     pub(crate) fn start(shop: &Shop, count: usize, orders: usize, seed: u64) -> Customers {
         let (counter, accepted) = watch::channel(0);
         let counter = Arc::new(counter);

@@ -59,7 +59,7 @@ async fn kill_under_load(database: Database, brokers: usize) {
             shop.wait_until_replicated().await;
             customers.allow(between.len());
             customers.wait_for(rng.random_range(between)).await;
-            // Each process once, then random ones.
+            // Kill each process once, in order, and then random ones.
             let victim = if kill < shop.processes() {
                 kill
             } else {

@@ -32,7 +32,8 @@ async fn flights_round_trip_through_fake_gcs_server() {
     assert_round_trip(harness, 1, &year_of_flights(), &server.url("e2e")).await;
 }
 
-/// The request signing library logs the whole content of a credentials file that it cannot parse.
+/// Guards against a leak by the request signing library, which logs the whole content of a
+/// credentials file that it cannot parse.
 #[test]
 fn credential_contents_are_not_logged() {
     const SECRET: &str = "aHVzaC1odXNoLWh1c2g=";

@@ -11,8 +11,8 @@ use crate::harness::{Credentials, SEGMENT_BYTES_MIN, TieredBroker, lock_shared, 
 /// Exit code of `headwater consume` after partial output.
 const EXIT_PARTIAL: i32 = 5;
 
-/// A position that exists in every segment: batch sizes depend on timing, and a segment may hold a
-/// single record.
+/// A byte position within the first record, which every segment has. Later positions may not exist,
+/// because batch sizes depend on timing and a segment may hold a single record.
 const IN_FIRST_RECORD: u64 = 100;
 
 /// A way to damage an object in the store's directory.

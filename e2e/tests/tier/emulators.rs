@@ -68,8 +68,8 @@ impl Azurite {
                 .collect()
         };
         let server = Server::start("azurite-blob", "npm install azurite@3.35.0", arguments);
-        // Brokers do not create containers. A signed request does, sent with node, which azurite
-        // needs anyway.
+        // Brokers do not create containers, so create it with a signed request. The request is sent
+        // with Node.js, which azurite needs anyway.
         let port = server.port.to_string();
         let created = Command::new("node")
             .args(["-e", MAKE_CONTAINER, &port, ACCOUNT, ACCOUNT_KEY, BUCKET])
@@ -184,7 +184,8 @@ fn make_bucket(port: u16) {
     assert!(response.starts_with("HTTP/1.1 200"), "{response}");
 }
 
-/// fake-gcs-server needs no token, but Google clients require one.
+/// The response of the fake token service. fake-gcs-server needs no token, but Google clients
+/// require one.
 const TOKEN: &str = r#"{"access_token":"token","token_type":"Bearer","expires_in":3600,
     "issued_token_type":"urn:ietf:params:oauth:token-type:access_token"}"#;
 

@@ -2,7 +2,7 @@
 
 use headwater_e2e::all_flights;
 
-/// The start of every line.
+/// Prefix of every line of the flights file.
 const TIMESTAMP: &str = "{\"timestamp_ms\":";
 
 /// All flights of 2013.

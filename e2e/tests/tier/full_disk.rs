@@ -17,7 +17,8 @@ const BATCH_BYTES: usize = 256 << 10;
 const FULL: &str = "STORAGE_FULL";
 /// Time for which a full disk is observed: long enough for many disk and tier checks.
 const OBSERVATION_TIME: Duration = Duration::from_secs(5);
-/// Timeout for produce to be accepted again. A disk of this size is uploaded in a fraction of it.
+/// Timeout for produce requests to be accepted again. Uploading the whole test disk takes a
+/// fraction of this time.
 const RECOVERY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The minimum `tier.gc_grace`, plus one garbage collection interval.
 const GC_DELAY: Duration = Duration::from_secs(60 + 60);
@@ -75,8 +76,8 @@ async fn disk_that_fills_during_a_store_outage_recovers_when_the_store_returns()
         |words: &str| assert!(finding.remedy.contains(words), "{words}: {finding:?}");
     assert_remedy("await upload to the tier");
     assert_remedy("TIER_UNAVAILABLE");
-    // A killed broker drops nothing on restart either, although its journals have released some
-    // space.
+    // After a kill and restart, the broker still deletes no record that is not in the tier.
+    // Replaying the journals frees some space, so fill the disk again first.
     harness.broker.kill();
     harness.broker.restart();
     appender.fill().await;
@@ -112,8 +113,8 @@ async fn tier_on_the_same_disk_replaces_local_copies_and_counts_as_disk_usage() 
         .await
         .unwrap();
     let mut appender = Appender::new(&client);
-    // Append in portions: appending faster than segments are copied would fill the disk with the
-    // log alone.
+    // Append in portions and wait for each to be uploaded. Appending faster than segments are
+    // copied would fill the disk with the log alone.
     for _ in 0..5 {
         for _ in 0..16 {
             appender.append().await.unwrap();
@@ -132,9 +133,9 @@ async fn tier_on_the_same_disk_replaces_local_copies_and_counts_as_disk_usage() 
         in_tier / MIB,
         in_log / MIB
     );
-    // Of the 64 MiB, 8 must stay free, and the reserve and journals take their part. Neither the
-    // tier nor the log alone has filled the disk. Segments sealed after there was no space for a
-    // copy are in the log, and only uploads in progress are in both.
+    // The disk has 64 MiB, of which 8 must stay free and some go to the reserve and the journals.
+    // The tier and the log together have filled the rest. Segments that were sealed after there was
+    // no more space for a copy are only in the log, so only uploads in progress are stored twice.
     let both = in_tier + in_log;
     let acked = (appender.history.acked_count() * BATCH_BYTES) as u64;
     assert!(16 * MIB < in_tier, "{in_tier} bytes in the tier");
@@ -249,7 +250,8 @@ impl Appender {
         panic!("1000 batches did not fill the disk");
     }
 
-    /// Appends until the disk stays full, and returns the number of batches.
+    /// Appends until the disk has stayed full for `OBSERVATION_TIME`, and returns the number of
+    /// batches.
     async fn fill_up(&mut self) -> u32 {
         let mut batches = 0;
         let mut full = Instant::now();

@@ -13,10 +13,12 @@ const WAIT: Wait = Wait::seconds(120);
 /// The minimum segment size.
 pub(crate) const SEGMENT_BYTES_MIN: u64 = 64 << 10;
 
-/// Upper bound of `message_bytes_max`, which must not exceed the segment size.
+/// Upper bound on the `message_bytes_max` setting. It is lowered further to the segment size, which
+/// it must not exceed.
 const MESSAGE_BYTES: u64 = 1 << 20;
 
-/// Measurements run exclusively; all other tests run concurrently.
+/// Benchmark tests take this lock exclusively, so that they run alone. All other tests share it and
+/// run concurrently.
 static TEST_LOCK: RwLock<()> = RwLock::const_new(());
 
 /// Waits until no measurement is running.

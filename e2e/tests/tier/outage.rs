@@ -16,15 +16,15 @@ const PARTITIONS: u32 = 3;
 const OUTAGE: Duration = Duration::from_secs(60);
 const OUTAGE_EXHAUSTIVE: Duration = Duration::from_secs(180);
 const WINDOW: Duration = Duration::from_secs(5);
-/// Minimum fraction of the earlier produce rate during the outage. The load is paced far below the
-/// broker's capacity, so the outage should not show. Other tests share the machine and may cost
-/// half the rate.
+/// Minimum produce rate during the outage, as a fraction of the rate before it. The load is
+/// throttled far below the broker's capacity, so the outage should have no effect. The margin is
+/// for other tests on the same machine, which may halve the rate.
 const RATE_SHARE_MIN: f64 = 0.5;
-/// Maximum gap for a tailing consumer under continuous load. It is as low as concurrent tests
-/// allow, and far below the timeout of a store request.
+/// Maximum time between two batches received by a tailing consumer under continuous load. It is as
+/// low as concurrent tests allow, and far below the timeout of a store request.
 const GAP_MAX: Duration = Duration::from_secs(10);
-/// Local copies are kept briefly, so that a tailing consumer that lags when the store fails does
-/// not depend on it.
+/// Local copies are kept for a short time after upload, so that a tailing consumer that lags
+/// slightly when the store fails can still read from disk.
 const LOCAL_RETENTION_MS: i64 = 5_000;
 
 #[tokio::test(flavor = "multi_thread")]

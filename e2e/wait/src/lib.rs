@@ -36,7 +36,7 @@ impl Wait {
     }
 
     /// Polls until the condition holds and returns its value. Panics on timeout.
-    // Not an `async fn`, which cannot track its caller.
+    // Not an `async fn`, because `#[track_caller]` does not work on those.
     #[track_caller]
     pub fn until<O: Outcome>(
         self,
@@ -94,7 +94,8 @@ pub trait Outcome {
     /// The value that the wait returns.
     type Value;
 
-    /// The error describes the observed state.
+    /// Returns `Ok` to end the wait, or `Err` with a description of the observed state for the
+    /// timeout message.
     fn into_result(self) -> Result<Self::Value, String>;
 }
 
@@ -122,7 +123,8 @@ impl<T, E: Display> Outcome for Result<T, E> {
     }
 }
 
-/// An [`Outcome`] that ends the wait with `value` if it satisfies the condition, and otherwise shows it on timeout.
+/// Returns an [`Outcome`] that ends the wait with `value` if `value` satisfies `condition`.
+/// Otherwise the wait continues, and `value` is printed if the wait times out.
 pub fn observe<T: Debug>(value: T, condition: impl FnOnce(&T) -> bool) -> Result<T, String> {
     if condition(&value) {
         Ok(value)
@@ -131,7 +133,8 @@ pub fn observe<T: Debug>(value: T, condition: impl FnOnce(&T) -> bool) -> Result
     }
 }
 
-/// Names the awaited condition, the caller and the last observed state.
+/// Timeout error. Its message names the awaited condition, the call site and the last observed
+/// state.
 #[derive(Debug)]
 pub struct TimedOut(String);
 

@@ -37,7 +37,7 @@ pub(super) async fn admit(
     Ok(valid)
 }
 
-/// Has a broker validate a configuration that is not applied yet.
+/// Asks a running broker to validate the configuration, unless it has already been applied.
 async fn check_configuration(
     context: &Context,
     cluster: &Cluster,
@@ -80,7 +80,8 @@ async fn check_configuration(
             Err(_) => {}
         }
     }
-    // An unchecked edit is applied, because it may be the fix for brokers that cannot start.
+    // No broker could validate the configuration. Apply it anyway, because it may be the fix for
+    // brokers that cannot start, unless a broker has already rejected this generation.
     let status = cluster.status.as_ref();
     match status.and_then(|status| status.rejected_generation) {
         Some(generation) if Some(generation) == cluster.metadata.generation => Err(rejected(
@@ -90,8 +91,8 @@ async fn check_configuration(
     }
 }
 
-/// Dry-runs all children. Otherwise a child that the API server rejects would leave the earlier
-/// ones changed.
+/// Applies all child resources as a server-side dry run. Without this check, the API server could
+/// reject one child after others had already been changed, leaving the spec half applied.
 async fn dry_run(
     context: &Context,
     cluster: &Cluster,
@@ -99,7 +100,8 @@ async fn dry_run(
     observed: &ObservedState,
 ) -> Result<(), Error> {
     let mut set = build::stateful_set(cluster, valid, &cluster.spec.storage.size.0);
-    // Claim templates are immutable. Changing them requires replacing the StatefulSet.
+    // Keep the existing volume claim templates for the dry run. They are immutable, so a change to
+    // them is applied by replacing the StatefulSet.
     let running = observed
         .stateful_set
         .as_ref()

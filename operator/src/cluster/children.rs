@@ -11,7 +11,7 @@ use crate::apply::{self, ApplyOutcome};
 use crate::context::Context;
 
 /// Applies every child except the disruption budget. Returns the StatefulSet, or a `Readiness` that
-/// describes what blocks it.
+/// explains why a child cannot be applied yet.
 pub(super) async fn ensure_all(
     context: &Context,
     cluster: &Cluster,

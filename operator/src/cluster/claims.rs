@@ -33,7 +33,8 @@ pub(super) enum Step {
     Larger { capacity: String },
 }
 
-/// Compares a claim with the desired size. `template` is the previously desired size.
+/// Compares a claim with the desired size. `template_size` is the size in the existing
+/// StatefulSet's claim template, which is the previously desired size.
 pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, desired: &str) -> Step {
     let requested = claim.spec.as_ref().and_then(requested).map(str::to_owned);
     let Some((requested, status)) = requested.zip(claim.status.as_ref()) else {
@@ -44,7 +45,10 @@ pub(super) fn plan(claim: &PersistentVolumeClaim, template: Option<&str>, desire
     };
     let is_too_small = is_smaller(&capacity, desired);
     let resize_error = resize_error(status);
-    // Leave a request that was set externally unchanged, unless it blocks the expansion.
+    // An unfinished expansion to more than the desired size is scaled back if the operator
+    // requested it, which is assumed when the request equals the template's size. A request made by
+    // a user is left unchanged, unless it has failed and so keeps the volume from reaching the
+    // desired size.
     let is_ours = template.is_some_and(|size| is_same_amount(size, &requested));
     let is_obsolete = is_smaller(desired, &requested)
         && is_smaller(&capacity, &requested)
@@ -82,7 +86,7 @@ pub(super) fn capacity(status: &PersistentVolumeClaimStatus) -> Option<String> {
 fn resize_error(status: &PersistentVolumeClaimStatus) -> Option<String> {
     let resizing = status.allocated_resource_statuses.as_ref()?;
     let resizing = resizing.get("storage")?;
-    // Named `…ResizeFailed` before Kubernetes 1.31.
+    // The `…ResizeInfeasible` statuses were named `…ResizeFailed` before Kubernetes 1.31.
     if !resizing.ends_with("Infeasible") && !resizing.ends_with("Failed") {
         return None;
     }

@@ -67,7 +67,8 @@ async fn enforce_last_valid_spec(
     let set = observed.stateful_set.as_ref();
     let mut effective = cluster.clone();
     let Some(spec) = cluster.last_valid_spec() else {
-        // The status was lost, or an older operator wrote it. Keep every existing pod.
+        // No last valid spec is recorded: the status was lost, or an older operator wrote it. Take
+        // the replica count from the StatefulSet so that no existing pod is removed.
         effective.spec.replicas = set.and_then(|set| set.spec.as_ref()?.replicas).unwrap_or(1);
         return operate_unchanged(context, &effective, observed, rejection).await;
     };
@@ -82,7 +83,7 @@ async fn enforce_last_valid_spec(
     Ok(outcome.with_blocked_change(rejection))
 }
 
-/// Applies the children of a valid spec and manages their brokers.
+/// Applies the child resources of a valid spec, then manages the brokers.
 async fn enforce(
     context: &Context,
     cluster: &Cluster,
@@ -112,7 +113,8 @@ async fn enforce(
     })
 }
 
-/// Manages the brokers of the existing StatefulSet while no child can be applied.
+/// Manages the brokers of the existing StatefulSet without applying any child resource. Used when
+/// the spec is rejected or conflicts with another object; `blocked` describes that problem.
 async fn operate_unchanged(
     context: &Context,
     cluster: &Cluster,
@@ -184,9 +186,10 @@ fn with_quorum_loss(blocker: Readiness, observed: &ObservedState) -> Readiness {
     }
 }
 
-/// Returns whether to record the applied image and version as the defaults for when the spec sets
-/// neither. An explicit value is recorded only once the cluster is ready with it, so removing a bad
-/// image from the spec rolls back.
+/// Returns whether to record the applied image and version in the status, where they serve as
+/// defaults whenever the spec sets neither. A value from the spec is recorded only once the cluster
+/// is ready with it. Removing a bad image from the spec therefore rolls back to the last one that
+/// worked.
 pub(super) fn should_pin(cluster: &Cluster, readiness: &Readiness) -> bool {
     let spec = &cluster.spec;
     let image = spec

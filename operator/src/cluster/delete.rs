@@ -1,6 +1,6 @@
 //! Deletion of a Cluster. With policy `Retain`, the resource has no finalizer, and Kubernetes
-//! garbage-collects its children while the claims and the Secret remain. With `Delete`, those are
-//! deleted too, after the pods.
+//! garbage-collects its children while the claims and the Secret remain. With `Delete`, the
+//! operator also deletes the claims and the Secret, once the pods have stopped.
 
 use headwater_crds::{CLUSTER_FINALIZER, Cluster, DeletionPolicy, Readiness, Reason};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -27,8 +27,8 @@ pub(super) async fn delete(
     if !apply::has_finalizer(cluster, CLUSTER_FINALIZER) {
         return Ok(Action::await_change());
     }
-    // Deleting a namespace deletes everything in it, starting with the operator's permissions
-    // there.
+    // Skip this if the namespace is being deleted. Kubernetes then deletes the data anyway, and the
+    // operator loses its permissions in that namespace first.
     if cluster.spec.deletion_policy == DeletionPolicy::Delete
         && !context.is_terminating(&namespace).await
         && let Some(pod) = delete_data(context, cluster).await?
@@ -40,8 +40,9 @@ pub(super) async fn delete(
     Ok(Action::await_change())
 }
 
-/// Deletes the objects that would otherwise outlive the Cluster, and only its own. Returns the name
-/// of a pod that must stop first, if any.
+/// Deletes the Cluster's StatefulSet, then its claims and Secret, which would otherwise outlive it.
+/// Objects that belong to anything else are not touched. Returns the name of a pod that must stop
+/// before the claims can be deleted, if any.
 async fn delete_data(context: &Context, cluster: &Cluster) -> Result<Option<String>, Error> {
     let (name, namespace) = (cluster.name_any(), cluster.namespace().unwrap_or_default());
     let client = &context.client;
@@ -57,7 +58,7 @@ async fn delete_data(context: &Context, cluster: &Cluster) -> Result<Option<Stri
     let slots: Vec<String> = build::pod_names(&name).collect();
     let mut running = pods.list(&list_params).await?.items;
     running.retain(|pod| build::belongs_to_cluster(pod, &name) && slots.contains(&pod.name_any()));
-    // No controller stops orphaned pods.
+    // Deleting the StatefulSet does not stop pods that have no owner, so evict them.
     let is_orphan =
         |pod: &&Pod| pod.owner_references().is_empty() && pod.metadata.deletion_timestamp.is_none();
     for pod in running.iter().filter(is_orphan) {
@@ -68,7 +69,8 @@ async fn delete_data(context: &Context, cluster: &Cluster) -> Result<Option<Stri
         return Ok(Some(pod.name_any()));
     }
     let claims: Api<PersistentVolumeClaim> = Api::namespaced(client.clone(), &namespace);
-    // A copy of a claim under another name is a user's backup.
+    // Match on the name as well as the labels. A claim with the same labels but another name is a
+    // copy that a user made as a backup, and must be kept.
     let is_ours = |claim: &PersistentVolumeClaim| {
         build::belongs_to_cluster(claim, &name)
             && slots

@@ -20,7 +20,8 @@ use crate::context::Context;
 
 /// Port of the broker's internal listener.
 pub(super) const INTERNAL_PORT: u16 = 7651;
-/// Also bounds how long a broker on a dead node can delay the disruption budget update.
+/// Timeout for querying a broker's identity and state. It also bounds how long a broker on a dead
+/// node can delay the disruption budget update.
 const DESCRIBE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// The observed state of a Cluster.
@@ -33,7 +34,7 @@ pub(super) struct ObservedState {
     pub(super) stateful_set: Option<StatefulSet>,
     /// One slot per ordinal, covering the desired replicas and every existing pod or claim.
     pub(super) slots: Vec<Slot>,
-    /// The serving brokers of this cluster. Change requests go to the first.
+    /// The serving brokers of this cluster. Membership change requests are sent to the first one.
     pub(super) serving: Vec<BrokerEndpoint>,
     /// The membership according to the first serving broker, if it knows a quorum leader.
     pub(super) quorum: Option<GetMembersResponse>,
@@ -70,8 +71,9 @@ impl ObservedState {
             && serving.any(|broker| broker.feature_level_max < OPERATOR_LEVEL as i32)
     }
 
-    /// Returns the image to keep unless the spec overrides it: the one in the status, or the
-    /// running one if the resource was never reconciled (it was restored without its status).
+    /// Returns the image to use if the spec sets none. This is the image recorded in the status. If
+    /// the resource has never been reconciled, for example because it was restored from a backup
+    /// without its status, it is the image of the existing StatefulSet.
     pub(super) fn pinned_image(&self, status: Option<&ClusterStatus>) -> Option<String> {
         let is_reconciled = status.is_some_and(|status| status.observed_generation.is_some());
         let running = self.stateful_set.as_ref().filter(|_| !is_reconciled);
@@ -205,7 +207,8 @@ fn slots(
     let last = slots
         .iter()
         .rposition(|slot| slot.pod.is_some() || slot.claim.is_some());
-    // Either spec may end up in effect.
+    // Cover the replica counts of both specs, because the last valid spec stays in effect if the
+    // current one is rejected.
     let last_valid = cluster.last_valid_spec().map_or(0, |spec| spec.replicas);
     let replicas = cluster.spec.replicas.max(last_valid);
     slots.truncate(last.map_or(0, |last| last + 1).max(replicas as usize));
@@ -296,7 +299,8 @@ async fn query_quorum(context: &Context, observed: &mut ObservedState) {
         .iter()
         .filter_map(|slot| slot.endpoint.clone())
         .collect();
-    // A broker restored from an old backup leads its own quorum and does not know the other
+    // Accept a membership only if it has a leader and accounts for every serving broker. A broker
+    // restored from an old backup leads a stale quorum of its own, which does not list the other
     // brokers.
     let is_current = |quorum: &GetMembersResponse| {
         quorum.quorum_leader.is_some()

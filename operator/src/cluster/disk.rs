@@ -22,9 +22,9 @@ pub(super) struct ResizeOutcome {
 }
 
 impl ResizeOutcome {
-    /// Combines this result with that of the rest of the Cluster. A disk that cannot be expanded
-    /// always stalls the Cluster. An expansion in progress keeps an otherwise ready Cluster from
-    /// being `Ready`.
+    /// Merges the readiness of the disks with `other`, the readiness of the rest of the Cluster. A
+    /// disk that cannot be expanded always stalls the Cluster. An expansion in progress keeps an
+    /// otherwise ready Cluster from being `Ready`.
     pub(super) fn combine(self, other: Readiness) -> Readiness {
         match (self.readiness, other) {
             (None, other) => other,
@@ -63,7 +63,8 @@ pub(super) async fn resize(
         template: cluster.spec.storage.size.0.clone(),
         readiness: None,
     };
-    // A claim without a pod would never finish expanding.
+    // Resize only the claims of pods that the StatefulSet keeps. The expansion of a claim that no
+    // pod mounts would never finish.
     let (slots, _) = observed.split(members::pods(cluster, observed));
     for claim in slots.iter().filter_map(|slot| slot.claim.as_ref()) {
         let disk = resize_claim(context, cluster, claim, template).await?;
@@ -141,7 +142,8 @@ async fn resize_claim(
                     readiness: Some(rejected(&capacity, &rejection.message)),
                 }
             } else {
-                // The volume is large enough. Its claim keeps the larger request.
+                // The API server rejected lowering the request. That is harmless, because the
+                // volume is already large enough.
                 disk(None)
             })
         }
@@ -149,8 +151,8 @@ async fn resize_claim(
     }
 }
 
-/// Deletes a claim unless it has changed since it was read, since it may have been bound. Returns
-/// whether it was deleted.
+/// Deletes a claim unless it has changed since it was read, because a change may mean that it is
+/// now bound to a volume. Returns whether it was deleted.
 pub(super) async fn delete_if_unchanged(
     context: &Context,
     cluster: &Cluster,

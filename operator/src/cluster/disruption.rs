@@ -1,5 +1,5 @@
-//! Evictions. The operator's own require a restart token from the quorum, and all are limited by
-//! the PodDisruptionBudget.
+//! Pod evictions. Before the operator evicts a pod, it takes a restart token from the quorum. The
+//! PodDisruptionBudget limits all evictions, including those of node drains.
 
 use headwater_crds::{Cluster, Readiness, Reason};
 use headwater_proto::internal::v1::change_members_request::Change;
@@ -45,7 +45,8 @@ pub(super) async fn evict(
             return restarting(format!("pod {pod} is waiting to restart: {error}"));
         }
     }
-    // The budget also applies to the operator, unless the pod is not ready.
+    // The PodDisruptionBudget also applies to the operator's evictions, so relax it first. This is
+    // unnecessary for a pod that is not ready, which may always be evicted.
     if observed
         .slots
         .iter()
@@ -65,7 +66,8 @@ pub(super) async fn evict(
         Err(kube::Error::Api(rejection)) if matches!(rejection.code, 404 | 409) => {
             restarting(format!("pod {pod} is being replaced"))
         }
-        // 500: more than one disruption budget covers the pod.
+        // The API server responds with 429 if a disruption budget forbids the eviction, and with
+        // 500 if more than one budget covers the pod.
         Err(kube::Error::Api(rejection)) if matches!(rejection.code, 429 | 500) => {
             Ok(Readiness::Reconciling {
                 reason: Reason::EvictionRefused,
@@ -81,9 +83,10 @@ pub(super) async fn evict(
     }
 }
 
-/// Finishes a reconciliation that ended with `reason`: returns an unneeded token, and sets the
-/// budget to allow the evictions that the quorum would allow. Returns a `Readiness` if the budget
-/// cannot be written.
+/// Last step of a reconciliation that ended with `reason`. Gives the restart token back to the
+/// quorum if it is no longer needed, and updates the PodDisruptionBudget so that it allows an
+/// eviction only if the quorum would. Returns a `Readiness` if either request fails in a way that
+/// should be reported.
 pub(super) async fn update_budget(
     context: &Context,
     cluster: &Cluster,
@@ -94,7 +97,8 @@ pub(super) async fn update_budget(
     let Some(set) = set.filter(|set| apply::ownership(*set, cluster) == Ownership::Ours) else {
         return Ok(None);
     };
-    // The eviction will be retried with the same token and budget.
+    // Keep the restart token and the budget as they are, because the rejected eviction will be
+    // retried.
     if reason == Reason::EvictionRefused {
         return Ok(None);
     }
@@ -127,7 +131,8 @@ async fn set_budget(
     observed: &ObservedState,
     allows_one: bool,
 ) -> Result<Option<Readiness>, Error> {
-    // Kubernetes counts pods that never joined as unavailable.
+    // Kubernetes counts pods whose brokers never joined as unavailable. Add them to
+    // `maxUnavailable` so that they do not use up the one allowed eviction.
     let (desired, _) = observed.split(cluster.spec.replicas);
     let is_pending = |slot: &&Slot| {
         observed

@@ -19,7 +19,8 @@ use crate::directory::{ClusterKey, Endpoints};
 const POLL_INTERVAL: Duration = Duration::from_secs(15);
 /// Maximum number of findings in a status.
 const FINDINGS_MAX: usize = 16;
-/// Maximum length of each text, which could otherwise list every topic.
+/// Maximum length of a finding's subject, message and remedy. Without a limit, one of them could
+/// list every topic.
 const TEXT_CHARS_MAX: usize = 1_000;
 
 /// Collects the findings of all `brokers` for the status.
@@ -56,7 +57,7 @@ fn select_for_status(findings: Vec<v1::Finding>, config: &Config) -> Vec<Finding
     };
     let mut selected: Vec<_> = findings.into_iter().filter_map(convert).collect();
     selected.sort_by(|one, other| finding_key(one).cmp(&finding_key(other)));
-    // Every broker reports the cluster-wide findings.
+    // Remove duplicates, because every broker reports the cluster-wide findings.
     selected.dedup_by(|one, other| finding_key(one) == finding_key(other));
     selected.truncate(FINDINGS_MAX);
     selected
@@ -74,9 +75,9 @@ fn finding_key(finding: &Finding) -> (Severity, &str, &str) {
     (finding.severity, &finding.reason, &finding.subject)
 }
 
-/// Returns the findings for the next status, keeping the old ones while their keys are unchanged.
-/// Messages contain durations and byte counts, so tracking them would rewrite the status
-/// constantly.
+/// Returns the findings to write to the status: `old` if `current` has the same severities, reasons
+/// and subjects, otherwise `current`. Messages contain durations and byte counts, so keeping their
+/// text up to date would rewrite the status constantly.
 pub(super) fn next(old: &[Finding], current: Vec<Finding>) -> Vec<Finding> {
     if old
         .iter()
@@ -130,7 +131,8 @@ async fn poll_for_change(context: &Context, cluster: ClusterKey) -> Option<Objec
             let old = from_brokers(status);
             next(&old, current) != old
         }
-        // The pod may be healthy, so no other event reveals that the broker is unreachable.
+        // Reconcile a Cluster that is still marked ready. The pod may look healthy to Kubernetes,
+        // so no watch event would reveal that the broker is unreachable.
         Err(BrokerError::Unreachable(_)) => {
             is_ready(&status.conditions, cluster.metadata.generation)
         }

@@ -1,5 +1,6 @@
 //! Pure decisions about the cluster ID. It is chosen once, stored in a Secret that has no owner,
-//! and checked against the disks. One disk, the witness, represents all of them.
+//! and checked against the disks. Only one disk, selected by `witness`, is compared with the
+//! Secret.
 //!
 //! | Secret      | Disk             | Action                                       |
 //! |-------------|------------------|----------------------------------------------|
@@ -36,9 +37,9 @@ pub(super) enum Step {
     Stall(Readiness),
 }
 
-/// Returns the slot whose disk is compared with the Secret: one that contradicts it, else one that
-/// belongs to a cluster, else the first. Empty disks count only if every broker responded, because
-/// an unreachable one may have the data.
+/// Returns the slot whose disk is compared with the Secret. Prefers a non-empty disk whose cluster
+/// ID differs from the Secret's, then any non-empty disk, then the first slot. The last fallback
+/// applies only if every broker responded, because an unreachable broker may hold the data.
 pub(super) fn witness<'a>(secret: &InternalSecret, slots: &'a [Slot]) -> Option<&'a Slot> {
     let first = |predicate: &dyn Fn(&GetBrokerResponse) -> bool| {
         slots

@@ -17,14 +17,14 @@ const REPLACE_AFTER_SECONDS_DEFAULT: i64 = 900;
 pub(super) enum Step<'a> {
     /// Join the empty broker in this slot to the cluster.
     Join(&'a Slot),
-    /// Replace a broker that lost its volume. It releases its name, and its replicas later move to
-    /// the new broker.
+    /// Replace a broker that lost its volume. The old broker gives up its node name so that a new
+    /// broker can join under it. Its replicas later move to the new broker.
     Replace {
         old: &'a Member,
         new: Option<&'a Member>,
     },
-    /// Abandon a broker whose volume was lost with its node. It releases its name, and its claim is
-    /// deleted.
+    /// Abandon a broker whose volume was lost with its node. The broker gives up its node name, and
+    /// its claim is deleted.
     Abandon(&'a Slot, &'a Member),
     /// Remove these brokers.
     ScaleIn(Vec<&'a Member>),
@@ -49,7 +49,8 @@ pub(super) fn pods(cluster: &Cluster, observed: &ObservedState) -> i32 {
             slot.pod.is_some() && !slot.is_pod_terminating()
                 || slot.claim.is_some() && !slot.is_claim_terminating()
         }
-        // The Secret may have been lost.
+        // The Secret does not say that the cluster was formed, but it may have been lost and
+        // recreated. Keep every pod that is ready or was known to have a broker ID.
         None => slot.is_ready() || slot.last_status.broker_id.is_some(),
     };
     let last = observed.slots.iter().rposition(is_needed);
@@ -64,7 +65,8 @@ pub(super) fn reclaimable<'a>(cluster: &Cluster, observed: &'a ObservedState) ->
         return Vec::new();
     };
     let (remaining, surplus) = observed.split(pods(cluster, observed));
-    // A manually restored volume may hold records that were written off as lost.
+    // Require that the broker was seen as a member while it used this claim. Otherwise the volume
+    // may have been restored manually, and may hold records that the cluster has declared lost.
     let has_left = |slot: &Slot| slot.last_status.joined && slot.is_retired(quorum);
     let is_empty = |slot: &Slot| {
         slot.broker_if(BrokerState::Unformed)
@@ -74,7 +76,8 @@ pub(super) fn reclaimable<'a>(cluster: &Cluster, observed: &'a ObservedState) ->
     let surplus = surplus
         .iter()
         .filter(|slot| has_left(slot) || is_empty(slot));
-    // These slots get an empty volume and rejoin.
+    // Slots within `spec.replicas` whose broker has left also lose their claim. They then get an
+    // empty volume and join as new brokers.
     let desired = remaining
         .iter()
         .take(cluster.spec.replicas as usize)
@@ -167,8 +170,8 @@ fn next_step_for_slot<'a>(
     })
 }
 
-/// Abandons a volume that was lost with its node. Never does so while a second broker is down,
-/// because that suggests a wider, transient fault.
+/// Returns the step that abandons a volume that was lost with its node, once it is due. It is never
+/// due while a second broker is down, because that suggests a wider, transient fault.
 fn abandon<'a>(
     cluster: &Cluster,
     slot: &'a Slot,
@@ -213,7 +216,8 @@ fn scale_in<'a>(cluster: &Cluster, quorum: &'a GetMembersResponse) -> Option<Ste
         .then_some(Step::ScaleIn(surplus))
 }
 
-/// Rebalances only once per set of brokers, so that a manual reassignment is not undone.
+/// Returns the rebalance or preferred leader election that is due, if any. Replicas are rebalanced
+/// only once per set of brokers, so that a manual reassignment is not undone.
 fn balance(cluster: &Cluster, quorum: &GetMembersResponse) -> Option<Step<'static>> {
     let is_changing =
         quorum.partitions_syncing > 0 || quorum.members.iter().any(|member| member.leaving);
@@ -233,7 +237,8 @@ fn balance(cluster: &Cluster, quorum: &GetMembersResponse) -> Option<Step<'stati
     (quorum.leaders_displaced > 0).then_some(Step::ElectPreferredLeaders)
 }
 
-/// Returns what a cluster whose pods are all ready is still waiting for, if anything.
+/// For a cluster whose pods are all ready, returns a `Readiness` that describes any remaining work,
+/// such as a membership change or replicas catching up.
 pub(super) fn progress(cluster: &Cluster, observed: &ObservedState) -> Option<Readiness> {
     let reconciling = |reason, message| Some(Readiness::Reconciling { reason, message });
     if observed.is_too_old() {

@@ -158,7 +158,8 @@ async fn reconcile(cluster: Arc<Cluster>, context: Arc<Context>) -> Result<Actio
 async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, Error> {
     let namespace = cached.namespace().unwrap_or_default();
     let api: Api<Cluster> = Api::namespaced(context.client.clone(), &namespace);
-    // Decide broker removals on the latest spec, not on the watch cache.
+    // Re-read the Cluster, because the decision to remove brokers must be based on the latest spec,
+    // and the watch cache may be stale.
     let Some(cluster) = &apply::get_latest(&api, cached).await? else {
         return Ok(Action::await_change());
     };
@@ -204,12 +205,13 @@ async fn reconcile_once(cached: &Cluster, context: &Context) -> Result<Action, E
     Ok(delay.map_or_else(Action::await_change, Action::requeue))
 }
 
-/// Returns the requeue delay. Changes to pods, claims and other children trigger a reconciliation,
-/// but changes in a broker's state do not.
+/// Returns the delay until the next reconciliation, or `None` to wait for a watch event. Polling is
+/// needed because a change in a broker's internal state produces no watch event, unlike a change to
+/// a pod, claim or other child resource.
 fn requeue_delay(readiness: &Readiness, observed: &ObservedState) -> Option<Duration> {
     let serving = !observed.serving.is_empty();
-    // The groups topic catches up without an event, and the disruption budget must be relaxed
-    // afterwards.
+    // While no broker may be stopped, keep polling. The replicas of the groups topic catch up
+    // without producing an event, and the PodDisruptionBudget must be relaxed once they have.
     let is_disruption_blocked = observed
         .quorum
         .as_ref()

@@ -19,8 +19,8 @@ const IMAGE_REASONS: [&str; 5] = [
 /// Maximum length of a failed broker's last log line in a condition.
 const LAST_LINE_CHARS_MAX: usize = 600;
 
-/// Returns the most severe reason that a broker is not serving, preferring faults to waits. `None`
-/// if all are serving.
+/// Returns the most severe reason why a broker is not serving, or `None` if all are serving. A
+/// failure ranks above a broker that is merely starting or waiting to join.
 pub(super) fn worst_blocker(slots: &[Slot]) -> Option<Readiness> {
     slots
         .iter()

@@ -4,21 +4,24 @@ use headwater_crds::{Readiness, Reason};
 
 pub(super) struct Outcome {
     pub(super) readiness: Readiness,
-    /// The reason before the disk outcome was combined into `readiness`. Indicates whether an
-    /// eviction is in progress.
+    /// The reason that `readiness` had before the result of resizing the disks, or a blocked
+    /// change, was merged into it. The disruption budget update uses it to tell whether an eviction
+    /// is in progress.
     pub(super) restart_reason: Reason,
-    /// The new defaults for when the spec sets no image or version. `None` keeps the previous ones.
+    /// The image and version to record in the status as the defaults for when the spec sets
+    /// neither. `None` keeps the previous ones.
     pub(super) pinned: Option<Pinned>,
-    /// Digest of the brokers across which partitions were just rebalanced.
+    /// Digest of the set of brokers across which partitions were just rebalanced.
     pub(super) balanced_over: Option<String>,
     /// The resource's spec as JSON, if it was accepted.
     pub(super) valid_spec: Option<String>,
     pub(super) is_configuration_rejected: bool,
-    /// The state of the running brokers, while `readiness` is about a change that cannot be applied.
+    /// If `readiness` reports a change that cannot be applied, the readiness of the brokers that
+    /// keep running without that change.
     pub(super) running: Option<Readiness>,
 }
 
-/// The image and version that run until the spec requests others.
+/// The image and version that are used until the spec specifies others.
 pub(super) struct Pinned {
     pub(super) image: String,
     pub(super) version: String,
@@ -38,7 +41,8 @@ impl Outcome {
         }
     }
 
-    /// Reports a blocked change first, followed by the state of the brokers that run without it.
+    /// Makes `blocked`, a change that cannot be applied, the reported readiness. If the running
+    /// brokers are not ready, their state is appended to its message.
     pub(super) fn with_blocked_change(self, mut blocked: Readiness) -> Outcome {
         let (Readiness::Ready { message }
         | Readiness::Reconciling { message, .. }

@@ -10,7 +10,7 @@ use super::build::ZONE_LABEL;
 use super::slot::{Node, Slot};
 use crate::context::Context;
 
-/// Untyped, because only the metadata of nodes is read.
+/// Returns the API for Nodes. It is untyped, because only their metadata is read.
 pub(super) fn nodes(context: &Context) -> Api<DynamicObject> {
     Api::all_with(context.client.clone(), &ApiResource::erase::<v1::Node>(&()))
 }
@@ -51,7 +51,8 @@ pub(super) async fn finding(
     has_choice.then(|| warning(Finding::MAJORITY_IN_ONE_ZONE, "zone", (zone, pods)))
 }
 
-/// A pod that is being recreated counts for its last node, so that a restart does not clear the finding.
+/// Returns the node of a slot's pod. A pod that is being recreated is attributed to its last node,
+/// so that a restart does not clear the finding.
 fn node_of(slot: &Slot) -> Option<&String> {
     slot.node_name()
         .or(slot.last_status.node.as_ref())
@@ -65,7 +66,8 @@ fn zone_of(slot: &Slot) -> Option<&String> {
     }
 }
 
-/// Returns the failure domain that holds more than half of several brokers, and their pods.
+/// Returns the failure domain that holds more than half of the brokers, and at least two, with the
+/// names of their pods.
 fn majority<'a>(
     brokers: &[&'a Slot],
     domain_of: fn(&Slot) -> Option<&String>,
@@ -81,7 +83,8 @@ fn majority<'a>(
         .find(|(_, pods)| pods.len() > 1 && 2 * pods.len() > brokers.len())
 }
 
-/// Whether `spec.pod.nodeSelector` admits a node of another zone. False if nodes cannot be listed.
+/// Returns whether a node outside `zone` matches `spec.pod.nodeSelector`. Returns false if nodes
+/// cannot be listed.
 async fn has_other_zone(context: &Context, cluster: &Cluster, zone: &str) -> bool {
     let required = cluster.spec.pod.iter().flat_map(|pod| &pod.node_selector);
     let mut selector = vec![format!("{ZONE_LABEL},{ZONE_LABEL}!={zone}")];

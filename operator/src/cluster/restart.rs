@@ -31,8 +31,8 @@ pub(super) struct Eviction {
     pub(super) uid: String,
     /// Human-readable description of the change that the new pod gets.
     pub(super) change: String,
-    /// The broker that needs the disruption token. `None` if it is the only broker or is already
-    /// out of service.
+    /// The broker for which a restart token must be taken from the quorum first. `None` if no token
+    /// is needed, because it is the only broker or is already out of service.
     pub(super) token_for: Option<i32>,
 }
 
@@ -95,8 +95,9 @@ pub(super) fn plan(set: &StatefulSet, observed: &ObservedState) -> Step {
             Some(Reason::ImagePullFailed | Reason::BrokerFailing | Reason::Unschedulable)
         )
     };
-    // The new template may be at fault, so pods that could recover with the old one are not
-    // restarted.
+    // A pod with the new template is failing, so the template may be at fault. Do not restart
+    // outdated pods that are merely unready or crashing, because they could still recover with the
+    // old template.
     if updated.iter().any(|(slot, _)| is_failing(slot)) {
         outdated.retain(|(slot, _)| {
             !matches!(

@@ -20,15 +20,16 @@ use crate::{apply, events};
 /// The result of executing the membership steps.
 #[derive(Default)]
 pub(super) struct ScaleOutcome {
-    /// The last step that succeeded.
+    /// The readiness that describes the last step that succeeded.
     pub(super) applied: Option<Readiness>,
-    /// The last step that was rejected.
+    /// The readiness that describes the last step that was rejected.
     pub(super) rejected: Option<Readiness>,
     /// The new `status.balancedOver`.
     pub(super) balanced_over: Option<String>,
 }
 
-/// Deletes the claims of brokers that have left. Kubernetes keeps each until its pod has stopped.
+/// Deletes the claims of brokers that have left the cluster. Kubernetes keeps each claim until its
+/// pod has stopped.
 pub(super) async fn release_claims(
     context: &Context,
     cluster: &Cluster,
@@ -137,7 +138,8 @@ async fn join(
     endpoint: &BrokerEndpoint,
     slot: &Slot,
 ) -> Result<(), BrokerError> {
-    // The IP address works immediately. The DNS names still work after their pods restart.
+    // Pass the joining broker one member's IP address, which works immediately, and the DNS names
+    // of all members, which still work after their pods restart.
     let members = observed.quorum.iter().flat_map(|quorum| &quorum.members);
     let dns_addresses = members.map(|member| build::internal_address(cluster, &member.node_name));
     let request = JoinClusterRequest {

@@ -18,7 +18,8 @@ pub(super) struct Slot {
     pub(super) last_status: BrokerStatus,
     /// The node on which the pod runs or last ran.
     pub(super) node: Node,
-    /// Set if that node was deleted and the pod cannot be scheduled on another.
+    /// The state of the volume, if the pod's node was deleted and the pod cannot be scheduled on
+    /// another node.
     pub(super) stranded: Option<Stranded>,
     /// The broker's internal listener, if it is running.
     pub(super) endpoint: Option<BrokerEndpoint>,
@@ -31,7 +32,7 @@ pub(super) struct Slot {
 /// The result of looking up a node.
 #[derive(Default, PartialEq, Eq)]
 pub(super) enum Node {
-    /// It was not looked up, or has no zone.
+    /// The node was not looked up, or has no zone label.
     #[default]
     Unknown,
     InZone(String),
@@ -88,7 +89,7 @@ impl Slot {
             .or(self.last_status.storage_id.as_ref())
     }
 
-    /// The member whose data is on the volume.
+    /// Returns the cluster member whose data is on this slot's volume, matched by storage id.
     pub(super) fn member<'a>(&self, quorum: &'a GetMembersResponse) -> Option<&'a Member> {
         let storage = self.storage_id()?;
         quorum
@@ -108,8 +109,8 @@ impl Slot {
         })
     }
 
-    /// Returns whether this is a new pod that no node has capacity for. It is not a member, so the
-    /// cluster does not depend on it.
+    /// Returns whether this is a new pod that cannot be scheduled yet. Its broker has never joined,
+    /// so the cluster does not depend on it.
     pub(super) fn is_pending_capacity(&self, quorum: &GetMembersResponse) -> bool {
         self.unschedulable().is_some() && self.members(quorum).next().is_none()
     }

@@ -27,7 +27,8 @@ pub(super) fn status(
     let pinned = outcome.pinned.as_ref();
     let count =
         |predicate: fn(&&Slot) -> bool| observed.slots.iter().filter(predicate).count() as i32;
-    // A scale-in unbalances the brokers even if it is cancelled.
+    // While a broker is leaving, `balanced_over` is cleared. A scale-in moves replicas, so even a
+    // cancelled one must be followed by a rebalance.
     let is_leaving = observed
         .quorum
         .iter()

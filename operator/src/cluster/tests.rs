@@ -36,7 +36,8 @@ fn cluster(yaml: &str) -> Cluster {
 const MINIMAL: &str = include_str!("tests/minimal.yaml");
 const EVERYTHING: &str = include_str!("tests/everything.yaml");
 
-/// Observed state with only a credentials Secret that fits every tested backend.
+/// Returns an observed state that contains only a tier credentials Secret, with the keys for every
+/// tested backend.
 fn observed_state() -> ObservedState {
     let keys = ["access_key_id", "secret_access_key", "credential.json"];
     ObservedState {
@@ -130,7 +131,8 @@ fn a_resource_that_lost_its_status_keeps_the_running_image() {
     };
     let image = |resource: &Cluster| validate(resource, &observed, &settings()).unwrap().image;
     assert_eq!(image(&resource), "example.com/hw:7");
-    // This also holds if the first reconciliation applies nothing.
+    // The running image is also kept after a first reconciliation that applies nothing and only
+    // writes a status.
     resource.metadata.generation = Some(1);
     let rejected = Outcome::of(paused());
     let status = status(&ClusterStatus::default(), &resource, &rejected, &observed);
@@ -279,7 +281,7 @@ fn the_pod_meets_the_restricted_pod_security_standard() {
     assert_eq!(
         at("/enableServiceLinks"),
         false,
-        "or they would be read as settings"
+        "service link variables would be read as broker settings"
     );
 }
 

@@ -16,8 +16,8 @@ const GRACE_SECONDS_DEFAULT: i64 = 120;
 /// Time for which a broker keeps serving after the stop signal, so that routing can move away from
 /// it.
 const SHUTDOWN_DELAY_SECONDS: i64 = 5;
-/// Maximum time for connections to drain. In-flight requests complete within milliseconds, so only
-/// a vanished peer takes longer.
+/// Maximum time for connections to drain at shutdown. In-flight requests complete within
+/// milliseconds, so the limit is reached only if a peer has become unresponsive.
 const CONNECTIONS_SECONDS_MAX: i64 = 15;
 /// Mount path of the volume. The data is in a subdirectory, because a file system has `lost+found`
 /// at its root.
@@ -49,8 +49,9 @@ pub(super) struct ValidCluster {
     pub(super) tier_secret: Option<String>,
     /// Used by the NetworkPolicy.
     pub(super) operator_namespace: String,
-    /// Pods of an older operator get the default anti-affinity with their next image, because an
-    /// upgrade of the operator must not restart brokers.
+    /// Whether to leave the default anti-affinity out of the pod template. Pods created by an older
+    /// operator get it only with their next image change, because upgrading the operator must not
+    /// restart brokers.
     pub(super) omits_anti_affinity: bool,
 }
 
@@ -91,8 +92,8 @@ pub(super) fn validate(
     Ok(valid)
 }
 
-/// The part of [`validate`] that also applies to a spec already in effect, whose pods can start
-/// without the tier's Secret.
+/// Like [`validate`], but does not check the tier's credentials Secret. Used for a spec that is
+/// already in effect, whose pods can start without that Secret.
 pub(super) fn validate_spec(
     cluster: &Cluster,
     observed: &ObservedState,
@@ -165,7 +166,8 @@ fn runs_without_anti_affinity(cluster: &Cluster, observed: &ObservedState, image
     })
 }
 
-/// A missing or incomplete Secret blocks all changes, but does not affect running brokers.
+/// Checks that the tier's credentials Secret exists and has the required keys. A missing or
+/// incomplete Secret blocks all changes, but does not affect running brokers.
 fn check_tier_secret(
     cluster: &Cluster,
     observed: &ObservedState,
@@ -211,8 +213,9 @@ fn check_tier_secret(
     })
 }
 
-/// Returns the image and version to run: from the spec, else the pinned ones, else the operator's.
-/// A resource restored from a backup without its status keeps the running image.
+/// Returns the image and version to run. The spec takes precedence, then the values recorded in the
+/// status, then the operator's defaults. A resource restored from a backup without its status keeps
+/// the running image.
 fn image(cluster: &Cluster, observed: &ObservedState, settings: &Settings) -> (String, String) {
     let spec = &cluster.spec;
     let status = cluster.status.as_ref();
@@ -240,8 +243,8 @@ fn image(cluster: &Cluster, observed: &ObservedState, settings: &Settings) -> (S
     )
 }
 
-/// Returns the same repository with `version` as its tag. The operator's version keeps the original
-/// tag, which may be more specific.
+/// Returns `reference` with its tag replaced by `version`. If `version` is the operator's own
+/// version, `reference` is returned unchanged, because its tag may be more specific.
 fn tagged(reference: &str, version: &str) -> String {
     if version == env!("CARGO_PKG_VERSION") {
         return reference.to_owned();
@@ -259,10 +262,10 @@ fn tagged(reference: &str, version: &str) -> String {
 /// Quantities by resource name.
 type Amounts = BTreeMap<String, String>;
 
-/// Returns the requests and limits. A memory limit is always set, because the broker budgets its
-/// memory from it. It is requested in full by default, because overcommitted memory gets brokers
-/// killed. Values that are invalid for a pod are rejected here, because the API server may accept a
-/// StatefulSet that then creates no pods.
+/// Returns the resource requests and limits. A memory limit is always set, because the broker
+/// derives its memory budget from it. The memory request defaults to the limit, because brokers on
+/// a node with overcommitted memory get killed. Values that are invalid for a pod are rejected
+/// here, because the API server may accept a StatefulSet that then creates no pods.
 fn resources(cluster: &Cluster) -> Result<(Amounts, Amounts), String> {
     let ResourcesSpec {
         mut requests,
@@ -312,7 +315,8 @@ fn resources(cluster: &Cluster) -> Result<(Amounts, Amounts), String> {
 /// `spec.config`.
 fn configuration(cluster: &Cluster, namespace: &str, grace_seconds: i64) -> Result<String, String> {
     let spec = &cluster.spec;
-    // Use at most half of the time left after the delay. The other half is for closing the logs.
+    // Draining connections may take at most half of the grace period that remains after the
+    // shutdown delay. The other half is for closing the logs.
     let connections_seconds =
         CONNECTIONS_SECONDS_MAX.min((grace_seconds - SHUTDOWN_DELAY_SECONDS) / 2);
     let mut keys: BTreeMap<&str, String> = BTreeMap::from([

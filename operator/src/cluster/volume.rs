@@ -6,7 +6,8 @@ use kube::api::{Api, ListParams};
 use super::{build, placement};
 use crate::context::Context;
 
-/// Substrings of topology keys that denote several nodes, even if the value equals a node's name.
+/// A topology key that contains one of these words denotes a group of nodes, even if its value
+/// happens to equal a node's name.
 const SHARED_DOMAINS: [&str; 3] = ["zone", "region", "rack"];
 
 /// The volume of an unschedulable pod whose node was deleted.
@@ -21,7 +22,7 @@ pub(super) enum Stranded {
 /// The one host that can mount a volume.
 #[derive(Debug, PartialEq, Eq)]
 enum Host<'a> {
-    /// The deleted Node, by its name.
+    /// The deleted Node, which the affinity selects by name.
     Named,
     /// Any node with this label and value.
     Labelled(&'a str, &'a str),
@@ -45,7 +46,8 @@ pub(super) async fn classify(context: &Context, volume: &str, node: &str) -> Str
             ));
         }
     };
-    // The host may have registered again under another name.
+    // The same machine may have registered again as a Node with another name, so look for a node
+    // with the label.
     let labelled = ListParams::default().labels(&format!("{key}={value}"));
     match placement::nodes(context).list_metadata(&labelled).await {
         Ok(nodes) if nodes.items.is_empty() => Stranded::LostWithNode,
@@ -64,8 +66,8 @@ fn describe_failure(request: &str, error: &kube::Error) -> String {
     }
 }
 
-/// Returns the only host that can mount the volume, if there is one. Terms are ORed, so all must
-/// name the same host.
+/// Returns the only host that can mount the volume, if there is one. The node affinity's terms are
+/// ORed, so all of them must select the same host.
 fn sole_host<'a>(volume: &'a PersistentVolume, node: &str) -> Option<Host<'a>> {
     let affinity = volume.spec.as_ref()?.node_affinity.as_ref()?;
     let terms = affinity.required.as_ref()?.node_selector_terms.iter();
@@ -76,8 +78,9 @@ fn sole_host<'a>(volume: &'a PersistentVolume, node: &str) -> Option<Host<'a>> {
         .then_some(first)
 }
 
-/// CSI drivers have per-node keys of their own, such as `topology.topolvm.io/node`. They are
-/// recognised by their value, the node's name.
+/// Returns the single host that `term` selects, if any. Besides the hostname label, CSI drivers use
+/// their own per-node topology keys, such as `topology.topolvm.io/node`. Such a key is recognised
+/// by having the node's name as its value.
 fn host_of<'a>(term: &'a NodeSelectorTerm, node: &str) -> Option<Host<'a>> {
     let mut fields = term.match_fields.iter().flatten().filter_map(single_value);
     if fields.any(|field| field == ("metadata.name", node)) {

@@ -1,5 +1,6 @@
 //! Deletion of a Topic. With policy `Delete`, the topic is deleted before the finalizer is removed.
-//! Only the topic bound to this resource is ever deleted, and the resource never blocks forever.
+//! Only the topic bound to this resource is ever deleted. If the namespace is terminating, the wait
+//! for the brokers is bounded.
 
 use std::time::Duration;
 

@@ -1,5 +1,6 @@
-//! Announces the effect of a change on stored records before the change is requested. The request
-//! is conditional on the revision that was read, so the announced effect is the one that occurs.
+//! Publishes an event that describes how a config change will affect stored records, before the
+//! change is requested. The update succeeds only if the topic still has the revision that was read,
+//! so the described effect is the one that occurs.
 
 use headwater_crds::Topic;
 use headwater_proto::v1;
@@ -18,7 +19,7 @@ const UNITS: Units = Units {
     size,
 };
 
-/// The announcement of a change's effect.
+/// The event that describes the effect of a config change on stored records.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Notice {
     pub(super) note: String,
@@ -26,7 +27,7 @@ pub(super) struct Notice {
     pub(super) is_warning: bool,
 }
 
-/// Returns whether changing these paths may have an effect to announce.
+/// Returns whether an update of the fields in `paths` may affect stored records.
 pub(super) fn is_possible(paths: &[String]) -> bool {
     paths
         .iter()

@@ -36,8 +36,9 @@ use crate::{RECONCILE_TIMEOUT, apply, events, wait_for_stop};
 const CONCURRENCY: u16 = 16;
 /// Requeue delay for transient problems, such as an unreachable broker.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
-/// Time for which an operator leaves a new Topic of an unmanaged Cluster to other operators, before
-/// reporting that no operator manages it.
+/// Grace period for a new Topic whose Cluster is in a namespace that this operator does not manage.
+/// Another operator may manage that namespace, so this one waits this long before it reports that
+/// none does.
 const OTHER_OPERATOR_WAIT: SignedDuration = SignedDuration::from_secs(15);
 /// Requeue delay after the cluster rejected a request.
 const REJECTED_RETRY_AFTER: Duration = Duration::from_secs(60);
@@ -135,7 +136,8 @@ async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Err
     if topic.metadata.deletion_timestamp.is_some() {
         return delete::delete(context, &api, topic, &observed).await;
     }
-    // Without a cluster there is nothing to delete, and nothing may wait for it.
+    // Set the finalizer only if the Cluster exists. Otherwise there is no topic to delete, and a
+    // finalizer would only block the resource's deletion.
     let deletes_data = topic.spec.deletion_policy == DeletionPolicy::Delete
         && matches!(observed.cluster, ClusterLookup::Present(_));
     apply::set_finalizer(&api, topic, TOPIC_FINALIZER, deletes_data).await?;
@@ -155,7 +157,8 @@ async fn reconcile_once(cached: &Topic, context: &Context) -> Result<Action, Err
         events::warning(context, topic, reason.as_str(), message.clone()).await;
     }
     Ok(match readiness {
-        // The conflicting resource may be deleted without triggering an event here.
+        // Retry a conflict periodically, because the deletion of the conflicting Topic triggers no
+        // event for this one.
         Readiness::Reconciling { .. }
         | Readiness::Stalled {
             reason: Reason::Conflict,
@@ -267,7 +270,8 @@ async fn converge(
 /// Converts a broker error to the resource's conditions.
 fn error_readiness(error: &BrokerError) -> Readiness {
     match error {
-        // Validation has confirmed that the Cluster resource has enough brokers.
+        // This is transient. Validation has confirmed that the Cluster resource specifies enough
+        // brokers, so some have not joined yet.
         _ if error.is(BrokerReason::NotEnoughBrokers) => Readiness::Reconciling {
             reason: Reason::ClusterNotReady,
             message: "waiting for more brokers to join the cluster".to_owned(),

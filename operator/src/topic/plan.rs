@@ -22,8 +22,8 @@ pub(super) enum Step {
     },
 }
 
-/// Compares the desired and actual topic. A lower partition count is requested too, so that the
-/// cluster's own error is reported.
+/// Compares the desired and actual topic. Even a decrease of the partition count is sent to the
+/// cluster, so that the status shows the cluster's error message.
 pub(super) fn plan(valid: &ValidTopic, actual: Option<v1::Topic>) -> Step {
     let Some(actual) = actual else {
         return Step::Create(v1::Topic {

@@ -36,15 +36,16 @@ pub(super) fn applicable_now(
             .unwrap_or(actual.replication_factor),
     );
     let mut applicable = valid.clone();
-    // No data moves before its plan is published, and no replica is removed while a partition is
-    // below its minimum ISR size.
+    // Defer a change of the replication factor until its plan has been published in the status.
+    // Also defer a decrease while any partition is below its minimum ISR size.
     let is_published =
         published.is_some_and(|plan| plan.requested && (plan.from, plan.to) == (from, to));
     if from != to && !is_published || to < from && in_sync < minimum {
         applicable.replication_factor = None;
     }
-    // A higher minimum would reject writes until the new replicas have caught up. A minimum above
-    // the replication factor is passed on for the cluster to reject.
+    // Defer an increase of the minimum ISR size beyond the current ISR size, because writes would
+    // be rejected until the new replicas have caught up. A minimum above the replication factor is
+    // not deferred, so that the cluster rejects it.
     let requested = valid.config.min_in_sync_replicas();
     if requested > minimum.max(in_sync) && requested <= to {
         applicable.config.min_in_sync_replicas =
@@ -53,8 +54,8 @@ pub(super) fn applicable_now(
     applicable
 }
 
-/// Returns the plan for the status. A published plan keeps its estimates, so that traffic causes no
-/// status writes.
+/// Returns the replication plan for the status. A plan that is already published keeps its original
+/// estimates, so that the status is not rewritten whenever the partitions grow.
 pub(super) fn plan(
     valid: &ValidTopic,
     actual: &v1::Topic,

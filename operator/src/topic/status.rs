@@ -10,7 +10,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 
 /// Maximum number of problem partitions in a status.
 const PROBLEMS_MAX: usize = 16;
-/// Topics with more partitions do not list their leaders.
+/// Maximum number of partitions for which the status lists leaders. A topic with more lists none.
 const LEADERS_MAX: usize = 64;
 
 /// The state of a topic as the cluster reports it.
@@ -18,7 +18,8 @@ pub(super) struct TopicState {
     pub(super) topic: v1::Topic,
     pub(super) partitions: Vec<v1::Partition>,
     pub(super) plan: Option<ReplicationPlan>,
-    /// Part of the spec has not been requested yet.
+    /// Whether part of the spec has not been sent to the cluster yet, because it is not safe to
+    /// apply now.
     pub(super) is_deferred: bool,
 }
 
@@ -38,7 +39,7 @@ fn problem(partition: &v1::Partition) -> Option<ProblemPartition> {
     })
 }
 
-/// `1 partition`, `6 partitions`.
+/// Formats a partition count, such as `1 partition` or `6 partitions`.
 pub(super) fn partitions(count: usize) -> String {
     let plural = if count == 1 { "" } else { "s" };
     format!("{count} partition{plural}")
@@ -170,8 +171,9 @@ fn spec_value(name: &str, prefix: &str) -> String {
     name.trim_start_matches(prefix).to_ascii_lowercase()
 }
 
-/// Returns whether the status can only have been written by the operator that manages the Topic's
-/// Cluster. Other operators leave such a Topic alone.
+/// Returns whether the status was written by the operator that manages the Topic's Cluster. Any
+/// reason other than `ClusterNotOperated` can only come from that operator. Other operators must
+/// leave such a Topic alone.
 pub(super) fn is_written_by_another_operator(status: &TopicStatus) -> bool {
     ready_reason(&status.conditions)
         .is_some_and(|reason| reason != Reason::ClusterNotOperated.as_str())

@@ -219,7 +219,7 @@ fn only_changed_fields_are_updated_conditionally_on_the_revision() {
     assert_eq!(
         wanted.config.unwrap().segment_bytes,
         None,
-        "absent is the default"
+        "a setting that the spec omits is reset to the default"
     );
     assert!(summary.starts_with("partitions from 6 to 8, "), "{summary}");
 }
@@ -303,7 +303,7 @@ fn the_status_reports_effective_settings_and_is_stable_over_time() {
     assert_eq!(
         status_at(&topic_state(&[1, 1, 1]), &first, 2),
         first,
-        "nothing new, nothing to write"
+        "an unchanged topic must yield an unchanged status"
     );
     let effective = first.effective.unwrap();
     assert_eq!(effective.retention_time, "7d");
@@ -376,7 +376,7 @@ fn of_two_conflicting_resources_the_bound_or_older_one_wins() {
     assert_eq!(
         conflict_of(&twin).as_deref(),
         Some("shop/old"),
-        "of the same second, by UID"
+        "equal creation times are ordered by UID"
     );
     let mut other_namespace = young.clone();
     other_namespace.metadata.namespace = Some("bank".to_owned());
@@ -390,7 +390,7 @@ fn of_two_conflicting_resources_the_bound_or_older_one_wins() {
         topic_id: Some("t".to_owned()),
         ..TopicStatus::default()
     });
-    assert_eq!(conflict_of(&applied), None, "it has the topic");
+    assert_eq!(conflict_of(&applied), None, "the resource that is bound to the topic takes precedence");
     assert_eq!(
         dereference::conflicting_topic(&old, [&old, &applied].into_iter()).as_deref(),
         Some("shop/young")

@@ -19,8 +19,8 @@ pub(super) struct ValidTopic {
     pub(super) partitions: i32,
     /// Set only if the spec sets it.
     pub(super) replication_factor: Option<i32>,
-    /// The default for a new topic, based on the Cluster's desired broker count. Not all of those
-    /// brokers may have joined.
+    /// The default replication factor for a new topic, based on the Cluster's desired broker count.
+    /// Not all of those brokers may have joined yet.
     pub(super) replication_factor_default: i32,
     /// The complete configuration. Unset fields are reset to their defaults.
     pub(super) config: v1::TopicConfig,

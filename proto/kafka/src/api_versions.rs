@@ -26,8 +26,9 @@ fn advertised(api: ApiKey) -> ApiVersion {
     ApiVersion {
         api_key: api as i16,
         min_version: match api {
-            // librdkafka before 2.11.1 disables compression unless the oldest versions are
-            // advertised. It never uses them.
+            // Advertise Produce from version 0 although the oldest versions are unsupported.
+            // librdkafka before 2.11.1 disables compression otherwise, and never actually sends
+            // those versions.
             ApiKey::Produce => 0,
             _ => *versions.start(),
         },

@@ -54,7 +54,8 @@ pub fn frame_bytes(head: [u8; HEAD_BYTES], produce_bytes_max: usize) -> Result<u
     if bytes <= max {
         return Ok(bytes);
     }
-    // The first bytes of other protocols decode as a length of hundreds of megabytes.
+    // The length exceeds the limit. Check whether the client speaks another protocol, whose first
+    // bytes would decode as a length of hundreds of megabytes.
     Err(match &head[..4] {
         [0x16, 3, ..] => FrameError::Tls,
         b"PRI " => FrameError::Http2,

@@ -24,8 +24,8 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    /// Starts at the beginning of a frame, in the encoding common to all versions of the request
-    /// header.
+    /// Creates a reader at the start of a frame. It begins in the non-flexible encoding, which the
+    /// first fields of the request header use in all versions.
     pub(crate) fn new(frame: Bytes) -> Reader {
         Reader {
             position: 0,

@@ -33,7 +33,8 @@ impl Response {
         let wire: &mut dyn Wire = &mut writer;
         wire.field("correlation_id", &mut header.correlation_id.clone())?;
         if api != ApiKey::ApiVersions {
-            // An `ApiVersions` client does not know yet whether the header has tagged fields.
+            // The header of an `ApiVersions` response never has tagged fields, because the client
+            // does not yet know which versions the broker supports.
             wire.tags(&mut [])?;
         }
         body.visit(wire)?;

@@ -186,7 +186,7 @@ fn error_codes_match_the_kafka_protocol_crate() {
     for code in ErrorCode::ALL {
         match ResponseError::try_from_code(i16::from(*code)) {
             None => assert_eq!(*code, ErrorCode::None),
-            // The crate predates the latest codes.
+            // The kafka-protocol crate does not know the newest error codes.
             Some(ResponseError::Unknown(_)) => {}
             Some(reference_code) => {
                 assert_eq!(format!("{reference_code:?}"), format!("{code:?}"));

@@ -15,7 +15,8 @@ const SLACK_BYTES: usize = 4 << 10;
 /// `position`.
 fn frame(api: ApiKey, position: usize, count: usize) -> Bytes {
     const FRAME_BYTES: usize = 32 << 10;
-    // The first version has no compact lengths, except in `DescribeCluster`, which has no lists.
+    // Use the lowest version, because it has no compact lengths. `DescribeCluster` is the
+    // exception, but it has no lists.
     let version = *api.versions().start();
     let header = [0, api as u8, 0, version as u8, 0, 0, 0, 1, 0xff, 0xff];
     let mut frame = vec![0; FRAME_BYTES];

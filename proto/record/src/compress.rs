@@ -38,7 +38,7 @@ const LZ4_MAGIC: [u8; 4] = 0x184D_2204_u32.to_le_bytes();
 
 const ZSTD_MAGIC: [u8; 4] = 0xFD2F_B528_u32.to_le_bytes();
 
-/// Output that a streaming decompressor produces per call.
+/// Size of the output buffer of a streaming decompressor.
 const STREAM_BUFFER_BYTES: usize = 64 * 1024;
 
 impl Compression {
@@ -180,7 +180,7 @@ impl fmt::Display for Compression {
     }
 }
 
-/// The frame must have independent blocks and an end mark.
+/// Checks that an LZ4 frame has independent blocks and an end mark.
 fn check_lz4_frame(compressed: &[u8]) -> Result<(), &'static str> {
     const CONTENT_CHECKSUM: u8 = 1 << 2;
     const CONTENT_SIZE: u8 = 1 << 3;
@@ -211,7 +211,8 @@ fn check_lz4_frame(compressed: &[u8]) -> Result<(), &'static str> {
 
 fn check_zstd_window(compressed: &[u8]) -> Result<(), &'static str> {
     const SINGLE_SEGMENT: u8 = 1 << 5;
-    /// The window descriptor holds the exponent minus 10, above three bits of mantissa.
+    /// The largest allowed window descriptor byte. Its upper five bits hold the base-2 logarithm of
+    /// the window size minus 10, and its lower three bits a mantissa.
     const WINDOW_MAX: u8 = (ZSTD_WINDOW_LOG_MAX as u8 - 10) << 3;
     match compressed.strip_prefix(&ZSTD_MAGIC) {
         Some([flags, window, ..]) if flags & SINGLE_SEGMENT == 0 && *window > WINDOW_MAX => {
@@ -227,7 +228,8 @@ fn gzip(uncompressed: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     encoder.finish().map(drop)
 }
 
-/// Kafka's Java client reads independent blocks only.
+/// Compresses into an LZ4 frame with independent blocks, the only kind that Kafka's Java client
+/// reads.
 fn lz4(uncompressed: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     let info = FrameInfo::new()
         .block_size(BlockSize::Max64KB)
@@ -244,10 +246,11 @@ fn zstd(uncompressed: &[u8], out: &mut Vec<u8>) -> io::Result<()> {
     encoder.finish().map(drop)
 }
 
-/// Decompresses zstd in a single call per attempt. The output buffer serves as the window, so a
-/// frame's declared window (up to 128 MiB at the levels that Kafka allows) cannot reserve memory.
-/// If the output does not fit, retries with four times the capacity. Returns `None` if `max` is not
-/// enough.
+/// Decompresses zstd data. Returns `None` if the output exceeds `max` bytes.
+///
+/// Each attempt is a single call in which the output buffer also serves as the window. The window
+/// size that the frame declares (up to 128 MiB at the levels that Kafka allows) therefore causes no
+/// allocation. If the output does not fit, the next attempt has four times the capacity.
 fn unzstd(compressed: &[u8], max: usize) -> Result<Option<Vec<u8>>, RecordError> {
     let too_small = (ZSTD_ErrorCode::ZSTD_error_dstSize_tooSmall as usize).wrapping_neg();
     let mut context = DCtx::create();

@@ -252,7 +252,8 @@ impl Body<'_> {
         for _ in 0..count {
             let name = take_sized(&mut self.rest)?.ok_or("a header name is null")?;
             headers.push(Header {
-                // Kafka stores any bytes as a name, and its consumer replaces invalid ones.
+                // Kafka accepts any bytes as a header name, and its consumer replaces invalid
+                // UTF-8. Do the same.
                 name: String::from_utf8_lossy(name).into_owned(),
                 value: self.take_bytes()?,
             });

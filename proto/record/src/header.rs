@@ -9,7 +9,7 @@ const MAGIC: u8 = 2;
 /// Kafka's `batchLength` excludes the base offset and the length field itself.
 const LENGTH_EXCLUDES_BYTES: usize = 12;
 
-/// Everything from here on is covered by the CRC.
+/// Byte position in the batch from which the CRC is computed, up to the end of the batch.
 pub(crate) const CRC_COVERS_FROM: usize = 21;
 
 const CODEC_MASK: u16 = 0b0000_0111;

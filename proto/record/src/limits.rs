@@ -28,8 +28,9 @@ pub const RECORD_BYTES_MIN: usize = 7;
 /// count can cause.
 pub const HEADER_BYTES_MIN: usize = 2;
 
-/// Maximum struct memory per decoded byte: a `Header` takes 56 bytes for 2 encoded bytes, and a
-/// `StoredRecord` 104 for 7 or more.
+/// Maximum memory that the decoded structs take per byte of uncompressed record data. A `Header`
+/// takes 56 bytes and is encoded in at least 2. A `StoredRecord` takes 104 bytes and is encoded in
+/// at least 7.
 pub const STRUCT_BYTES_PER_DECODED_BYTE: usize = 28;
 
 /// Maximum memory of a decompressor besides its output. LZ4 with linked 4 MiB blocks holds one
@@ -55,6 +56,6 @@ pub(crate) const SNAPPY_RATIO_MAX: usize = 22;
 /// Largest zstd window, as a power of two. Kafka's consumers reject larger ones.
 pub const ZSTD_WINDOW_LOG_MAX: u32 = 27;
 
-/// Maximum decompressed bytes read to index a batch with an unset maximum timestamp. The producers
-/// concerned use 1 MB batches by default.
+/// Maximum number of bytes that are decompressed to find the maximum timestamp of a batch whose
+/// header leaves it unset. The producers that write such batches limit them to 1 MB by default.
 pub(crate) const UNSET_DECODED_BYTES_MAX: usize = 16 * 1024 * 1024;

@@ -93,7 +93,7 @@ impl<R: BufRead> Scanner<R> {
             .ok_or(Fault::Timestamp)
     }
 
-    /// Skips a length and as many bytes. Returns false for null.
+    /// Skips a length-prefixed byte string. Returns `false` if it is null.
     fn skip_sized(&mut self) -> Result<bool, Fault> {
         let Some(mut remaining) = self.length()? else {
             return Ok(false);

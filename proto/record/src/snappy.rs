@@ -87,7 +87,8 @@ impl<'a, B: Iterator<Item = Result<&'a [u8], RecordError>>> io::Read for Stream<
     }
 }
 
-/// Returns a block's declared uncompressed size, if its length makes that possible.
+/// Returns a block's declared uncompressed size. Fails if a block of this length cannot expand to
+/// that size.
 fn uncompressed_size(block: &[u8]) -> Result<usize, RecordError> {
     let size = snap::raw::decompress_len(block).map_err(|error| damaged(&error.to_string()))?;
     if size > block.len().saturating_mul(SNAPPY_RATIO_MAX) {

@@ -28,10 +28,12 @@ impl Batch {
         .map_or(header.base_timestamp_ms, |_| max_ms)
     }
 
-    /// Offset and timestamp of the first record in `offsets` at or after `timestamp_ms`. Malformed records are skipped.
+    /// Returns the offset and timestamp of the first record in `offsets` whose timestamp is at or
+    /// after `timestamp_ms`. Malformed records are skipped.
     ///
-    /// A batch that decompresses to more than `decoded_bytes_max` matches as a whole, with its first offset and its
-    /// maximum timestamp: a reader may start early, but misses no record.
+    /// If the batch decompresses to more than `decoded_bytes_max`, its records are not examined. If
+    /// its maximum timestamp matches, the result is its first offset in `offsets` and that
+    /// timestamp. A reader may then start too early, but misses no record.
     pub fn find_time(
         &self,
         timestamp_ms: i64,

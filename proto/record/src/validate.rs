@@ -8,12 +8,14 @@ use crate::{Batch, BatchHeader, Compression, RecordError};
 /// The memory that [`Batch::validate`] may use for decompression. Uncompressed records need none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decoding {
-    /// Decompresses into one buffer. Larger records give [`RecordError::DecodedTooLarge`].
+    /// Decompresses all records into one buffer. If they exceed the limit, fails with
+    /// [`RecordError::DecodedTooLarge`].
     Buffered {
         /// Limit of the decompressed records.
         bytes_max: usize,
     },
-    /// Decompresses up to 2 GiB, the most that a batch can hold uncompressed, and keeps only the codec's window.
+    /// Decompresses as a stream, keeping only the codec's window in memory. Accepts up to 2 GiB of
+    /// output, the maximum size of an uncompressed batch.
     Streamed {
         /// Limit of a zstd window or a snappy block.
         window_bytes_max: usize,
@@ -23,15 +25,16 @@ pub enum Decoding {
 /// A batch that every consumer can decode.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Validated {
-    /// Its header has the real maximum timestamp. The records are the bytes that were sent.
+    /// The batch, with the actual maximum timestamp in its header. The record bytes are unchanged.
     pub batch: Batch,
     /// Size of the decompressed records.
     pub decoded_bytes: usize,
 }
 
 impl Batch {
-    /// Checks codec, record count, record structure and offset deltas, and corrects the maximum timestamp. Equal batches
-    /// get equal corrections, so a retry keeps the checksum of the first attempt.
+    /// Checks codec, record count, record structure and offset deltas, and corrects the maximum
+    /// timestamp. The correction is deterministic, so a retried batch ends up with the same
+    /// checksum as the first attempt.
     pub fn validate(&self, decoding: Decoding) -> Result<Validated, RecordError> {
         self.header().compression().check_frame(self.payload())?;
         let mut max_timestamp_ms = i64::MIN;
@@ -56,7 +59,8 @@ impl Batch {
         })
     }
 
-    /// Whether the batches are equal except for their stamps and what [`Batch::validate`] corrects.
+    /// Whether the batches are equal, ignoring the fields that a broker sets: the base offset, the
+    /// leader epoch, and the maximum timestamp that [`Batch::validate`] corrects.
     pub fn is_retry_of(&self, stored: &Batch) -> bool {
         let sent_fields = |header: &BatchHeader| {
             let append_time_ms = header.has_append_time().then_some(header.max_timestamp_ms);
@@ -97,7 +101,8 @@ impl Batch {
         &self.bytes()[BatchHeader::SIZE_BYTES..]
     }
 
-    /// Copies the batch if the header differs.
+    /// Returns the batch with this header and a matching CRC. Copies the bytes only if the header
+    /// differs.
     fn with_header(&self, mut header: BatchHeader) -> Batch {
         if header == *self.header() {
             return self.clone();

@@ -1,5 +1,7 @@
-//! Measures the memory bounds stated in `limits.rs`. That needs a custom allocator, whose trait is
-//! `unsafe`; it only counts and delegates to the system allocator. zstd's allocations in C are not
+//! Measures memory use against the bounds stated in `limits.rs`.
+//!
+//! This needs a custom global allocator, and `GlobalAlloc` is an `unsafe` trait. The allocator only
+//! counts bytes and delegates to the system allocator. The allocations that zstd makes in C are not
 //! visible here; `compress.rs` measures them.
 #![expect(unsafe_code, reason = "GlobalAlloc is an unsafe trait")]
 
@@ -246,7 +248,7 @@ fn claimed_sizes_reserve_no_memory() {
     }
 }
 
-/// Records that decode to the most structs per byte.
+/// Uses the inputs that decode to the largest number of structs per byte.
 #[test]
 fn structs_of_many_tiny_records_and_headers_stay_within_their_ratio() {
     let tiny_record = Record::default();

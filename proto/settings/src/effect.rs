@@ -44,8 +44,9 @@ pub struct Effect {
     pub needs_confirmation: bool,
 }
 
-/// Describes how a change affects which data is in the tier and on the disks, or returns `None` if
-/// it does not. Irrelevant in a cluster without a tier.
+/// Describes how a settings change affects which data is in the tier and which is on the local
+/// disks, or returns `None` if it affects neither. The description is meaningless in a cluster
+/// without a tier.
 pub fn tiering_effect(
     before: &RetentionSettings,
     after: &RetentionSettings,

@@ -28,7 +28,9 @@ impl Form {
     /// -1 for unlimited; 1 for `true` and 0 for `false`; or the one-based index of a choice.
     ///
     /// # Errors
-    /// The problem and its fix, phrased to follow the value in a message.
+    /// Returns a description of the problem and its fix, such as "is not a whole number". The
+    /// caller
+    /// puts the rejected value in front of it.
     pub fn parse(self, text: &str) -> Result<i64, String> {
         let number = match self {
             Form::SizeOrUnlimited(..) | Form::TimeOrForever(..) if is_unbounded(text) => {
@@ -98,7 +100,8 @@ impl Form {
         }
     }
 
-    /// Returns the error for an out-of-range number, phrased to follow the value in a message.
+    /// Returns the error text for an out-of-range number. The caller puts the rejected value in
+    /// front of it.
     pub fn out_of_range(self) -> String {
         format!("is out of range: write {self}")
     }

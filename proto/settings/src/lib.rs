@@ -1,5 +1,6 @@
-//! Input handling shared by the broker, the command line and the Kubernetes resources: the table of topic settings, the
-//! grammar of sizes and times, `~` in paths, and YAML diagnostics. A leaf without dependencies.
+//! Input handling shared by the broker, the command line and the Kubernetes resources: the table of
+//! topic settings, the grammar of sizes and times, `~` in paths, and YAML diagnostics. This crate
+//! has no dependencies.
 
 mod effect;
 mod form;

@@ -7,8 +7,8 @@ use crate::form::Form;
 /// Maximum time in a setting: 100 years in milliseconds. Keeps sums of times far from overflow;
 /// anything longer means unlimited in practice.
 pub const TIME_MS_MAX: u64 = 100 * 365 * 24 * 60 * 60 * 1_000;
-/// Maximum batch size that a topic may allow. A batch is held in memory whole, in several copies
-/// along its path, and must fit in a gRPC message with headroom.
+/// Maximum batch size that a topic may allow. A whole batch is held in memory, in several copies on
+/// its way through the broker, and must fit in a gRPC message with some headroom.
 pub const MESSAGE_BYTES_MAX: u64 = 16 << 20;
 /// Size of the base offset and length fields at the start of a batch.
 pub const BATCH_PREFIX_BYTES: u32 = 12;
@@ -26,7 +26,7 @@ pub struct Setting {
     pub form: Form,
     /// The broker configuration key that sets the default for all topics.
     pub key: Option<&'static str>,
-    /// The built-in default, as it would be written.
+    /// The built-in default, in the syntax of a configuration file.
     pub default: &'static str,
     /// Its flag in `headwater topic`, followed by any aliases.
     pub flags: &'static [&'static str],
@@ -65,8 +65,8 @@ macro_rules! topic_settings {
                 level: 1,
             }
             segment_bytes: u64 = 3, "Size at which a new segment is started." {
-                // Smaller segments mean too many files; larger ones overflow the 32-bit positions
-                // of index entries.
+                // Smaller segments would create too many files, and larger ones would overflow the
+                // 32-bit positions of index entries.
                 form: Form::Size(64 << 10, i32::MAX as u64),
                 key: Some("topics.segment_bytes"),
                 default: "128MiB",
@@ -106,7 +106,7 @@ macro_rules! topic_settings {
             message_bytes_max: u32 = 7, "Maximum batch size after compression." {
                 form: Form::Size(1 << 10, MESSAGE_BYTES_MAX),
                 key: Some("topics.message_bytes_max"),
-                // Kafka's default: 1 MiB after the batch's offset and length.
+                // Kafka's default: 1 MiB plus the 12 bytes of the batch's base offset and length.
                 default: "1048588B",
                 flags: &["message-bytes-max"],
                 field: "maxMessageBytes",

@@ -11,7 +11,8 @@ const TIME_UNITS: [(&str, u64); 7] = [
     ("w", 604_800_000),
 ];
 
-/// Multipliers in Kubernetes' spelling. A size may use any case, and append `B`.
+/// Size multipliers in Kubernetes' spelling. In a size, the unit is case-insensitive and may be
+/// followed by `B`.
 const SIZE_UNITS: [(&str, u64); 9] = [
     ("", 1),
     ("k", 1_000),
@@ -24,7 +25,8 @@ const SIZE_UNITS: [(&str, u64); 9] = [
     ("Ti", 1 << 40),
 ];
 
-/// Suffixes that only Kubernetes quantities have. `m` is milli here, but mega in a size.
+/// Suffixes that only Kubernetes quantities have. Note that `m` means milli in a quantity, but mega
+/// in a size.
 const QUANTITY_UNITS: [(&str, f64); 7] = [
     ("n", 1e-9),
     ("u", 1e-6),
@@ -39,7 +41,8 @@ const QUANTITY_UNITS: [(&str, f64); 7] = [
 /// `i64::MAX`.
 ///
 /// # Errors
-/// The problem and its fix, phrased to follow the value in a message.
+/// Returns a description of the problem and its fix, to be appended to the value in an error
+/// message.
 pub fn parse_size(text: &str) -> Result<u64, String> {
     let (number, unit) = split_number(text.trim());
     let unit = unit.strip_suffix(['b', 'B']).unwrap_or(unit);
@@ -69,7 +72,8 @@ pub fn quantity(text: &str) -> Option<f64> {
 /// `i64::MAX`.
 ///
 /// # Errors
-/// The problem and its fix, phrased to follow the value in a message.
+/// Returns a description of the problem and its fix, to be appended to the value in an error
+/// message.
 pub fn parse_time_ms(text: &str) -> Result<u64, String> {
     let mut rest = text.trim();
     if rest == "0" {

@@ -1,6 +1,6 @@
-//! Explains YAML errors that come from an editor, or from pasting out of a web page.
+//! Explains YAML errors that are caused by an editor, or by pasting from a web page.
 //!
-//! The caller supplies the parser. Text that it accepts is never changed.
+//! The caller supplies the parser. Text that the parser accepts is never changed.
 
 use std::fmt::{self, Display};
 use std::io;
@@ -8,7 +8,8 @@ use std::path::Path;
 
 const BYTE_ORDER_MARK: char = '\u{feff}';
 
-/// Bounds the work for a rejected file, which is parsed again for each suspect line.
+/// Maximum number of suspected artifacts to test in a rejected file. Each test parses the whole
+/// file again.
 const SUSPECTS_MAX: usize = 100;
 
 /// A rejected YAML text.
@@ -39,7 +40,7 @@ impl<E: Display> Display for Error<E> {
 pub enum Artifact {
     /// Three backticks or tildes at the start of a line.
     CodeFence,
-    /// YAML forbids it in indentation.
+    /// A tab character, which YAML forbids in indentation.
     Tab,
     /// A space character that YAML does not treat as whitespace, such as U+00A0.
     Space(char),
@@ -127,7 +128,8 @@ fn straight_quote(c: char) -> Option<char> {
 /// Reads a YAML file.
 ///
 /// # Errors
-/// As [`std::fs::read_to_string`], but a wrong encoding is named.
+/// The same as [`std::fs::read_to_string`], but the error for a file that is not UTF-8 explains the
+/// encoding problem.
 pub fn read(path: &Path) -> io::Result<String> {
     decode(std::fs::read(path)?).map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why))
 }
@@ -146,11 +148,14 @@ fn decode(bytes: Vec<u8>) -> Result<String, String> {
     })
 }
 
-/// Runs `parser`, which should also reject unknown keys: a no-break space in indentation is valid
-/// YAML, as part of the key. A byte order mark at the start is allowed.
+/// Parses `text` with `parser`. A byte order mark at the start is allowed.
+///
+/// The parser should reject unknown keys. A no-break space in indentation is valid YAML and becomes
+/// part of the key, so it is only detected as an unknown key.
 ///
 /// # Errors
-/// The first artifact whose removal changes the parser's error, or else that error.
+/// Returns the first artifact whose removal changes the parser's error. If there is none, returns
+/// the parser's error.
 pub fn parse<T, E: Display>(
     text: &str,
     parser: impl Fn(&str) -> Result<T, E>,
@@ -163,7 +168,8 @@ pub fn parse<T, E: Display>(
         Ok(parsed) => return Ok(parsed),
         Err(error) => error,
     };
-    // Compare only the first line: later lines may quote the text, which every removal changes.
+    // Compare only the first line of each error message. Later lines may quote the YAML text, and
+    // so would differ after any removal.
     let summary = |error: &E| error.to_string().lines().next().map(str::to_owned);
     let lines: Vec<&str> = text.split('\n').collect();
     let suspects = lines

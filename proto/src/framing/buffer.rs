@@ -39,8 +39,8 @@ impl EncodeBuffer {
 
     /// Removes and returns the first chunk.
     pub(super) fn pop(&mut self) -> Option<Bytes> {
-        // Take the buffer instead of splitting it, which would retain the largest allocation for
-        // the life of the stream.
+        // Take the whole buffer instead of splitting it. Splitting would keep its largest
+        // allocation alive for the life of the stream.
         let open = || Some(mem::take(&mut self.open).freeze()).filter(|open| !open.is_empty());
         self.closed.pop_front().or_else(open)
     }
@@ -51,7 +51,7 @@ impl EncodeBuffer {
     }
 }
 
-// SAFETY: all methods that expose or advance spare capacity delegate to `open`.
+// SAFETY: all methods that expose or advance spare capacity delegate to `tail`.
 unsafe impl BufMut for EncodeBuffer {
     fn remaining_mut(&self) -> usize {
         self.open.remaining_mut()
@@ -59,7 +59,7 @@ unsafe impl BufMut for EncodeBuffer {
 
     unsafe fn advance_mut(&mut self, count: usize) {
         // SAFETY: the caller has initialized `count` bytes of the slice from `chunk_mut`, which
-        // belongs to `open`.
+        // belongs to `tail`.
         unsafe { self.open.advance_mut(count) }
     }
 

@@ -22,7 +22,7 @@ use super::{LARGE_BYTES, PREFIX_BYTES};
 /// The message stream of a request or a response. Ends after the first error.
 pub struct Receiving<M> {
     body: SyncWrapper<Body>,
-    /// Received bytes that are not yet decoded. They precede those in `open`.
+    /// Received bytes that are not yet decoded. They precede those in `tail`.
     closed: SegmentedBuf<Bytes>,
     /// Small frames, copied together. Keeping each separately would use far more memory than its
     /// contents.
@@ -53,8 +53,8 @@ impl<M: Message + Default> Receiving<M> {
         }
     }
 
-    /// Adds a check that each message must pass before decoding. Two bytes on the wire can take a
-    /// hundred in memory.
+    /// Adds a check that each message must pass before it is decoded. This can limit memory use,
+    /// because two bytes on the wire can take a hundred bytes once decoded.
     #[must_use]
     pub fn with_check(self, check: Check) -> Receiving<M> {
         let check = Some(check);

@@ -19,7 +19,7 @@ const DEFINITIONS: &str = "proto/kafka/definitions";
 /// The supported APIs and their version ranges.
 ///
 /// The ranges end before the versions that identify topics by id, because a client that has seen
-/// ids in one response expects them in all.
+/// topic ids in one response expects them in all responses.
 const SUPPORTED_APIS: [(&str, i16, i16); 35] = [
     ("Produce", 3, 12),
     ("Fetch", 4, 12),

@@ -88,7 +88,8 @@ fn generate(repository: &Path) -> Result<BTreeMap<PathBuf, Vec<u8>>> {
     let scratch = tempfile::tempdir()?;
     tonic_prost_build::configure()
         .bytes(".")
-        // The released SDK has these traits. prost omits them from a message that has a list of messages.
+        // Derive `Eq` and `Hash` explicitly to stay compatible with the released SDK, in which this
+        // message has them. prost omits them from a message that has a repeated message field.
         .message_attribute(".headwater.v1.GetQuorumResponse", "#[derive(Eq, Hash)]")
         .emit_rerun_if_changed(false)
         .out_dir(scratch.path())

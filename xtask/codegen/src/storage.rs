@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-/// The packages' directory below `proto`.
+/// Directory of the storage packages' `.proto` files, relative to `proto`.
 pub(crate) const SOURCE: &str = "headwater/storage";
 
 /// Each output directory with the packages that it holds.
@@ -33,7 +33,7 @@ pub(crate) fn generate(repository: &Path, packages: &[&str]) -> Result<BTreeMap<
     let descriptors = protox::compile(sources, [&root]).context("parsing .proto files")?;
     let scratch = tempfile::tempdir()?;
     tonic_prost_build::Config::new()
-        // Sorted maps give equal values equal bytes.
+        // Use sorted maps, so that equal messages always encode to the same bytes.
         .btree_map(["."])
         .bytes(SHARED_FIELDS)
         .boxed(".headwater.storage.group.v1.Record.body.member")
@@ -105,6 +105,6 @@ mod tests {
             .map(|field| field.full_name().to_owned())
             .filter(|name| !covered.contains(name))
             .collect();
-        assert!(missing.is_empty(), "no golden bytes set {missing:?}");
+        assert!(missing.is_empty(), "no golden fixture sets the fields {missing:?}");
     }
 }

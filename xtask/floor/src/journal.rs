@@ -1,11 +1,12 @@
 //! The experiment of ADR 0007: appends to many partitions, made durable either by syncing each
 //! partition's file or by one sync of a shared journal.
 //!
-//! Appends arrive in groups, as they do in a storage thread's mailbox, each for a random partition.
-//! From 1 MiB on, a segment file is preallocated in doubling chunks, which speeds up its sync; the
-//! broker's segments are not. Journal blocks are zero-filled and reused. Another thread syncs the
-//! segments covered by a full block while the next block fills, and the final checkpoint is
-//! included in the measurement.
+//! Appends arrive in groups, as they do in a storage thread's mailbox, and each goes to a random
+//! partition. Once a segment file reaches 1 MiB, it is preallocated in doubling chunks, which
+//! speeds up its sync. The broker does not preallocate its segments. Journal blocks are zero-filled
+//! and reused. When a block is full, another thread checkpoints it by syncing the segments that
+//! have entries in it, while the next block fills. The final checkpoint is included in the
+//! measurement.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -67,7 +68,7 @@ pub(crate) struct Load {
 const ENTRY_HEADER_BYTES: usize = 64;
 const BLOCK_BYTES: u64 = 64 << 20;
 const BLOCKS: usize = 2;
-/// The same number as in the broker.
+/// Number of threads that sync files in parallel, the same as in the broker.
 const SYNC_THREADS: usize = 8;
 const ALLOCATE_FROM_BYTES: u64 = 1 << 20;
 const ALLOCATE_BYTES_MAX: u64 = 64 << 20;
@@ -189,7 +190,7 @@ struct Journal {
     blocks: Vec<File>,
     block: usize,
     position: u64,
-    /// Partitions with an entry in this block.
+    /// Partitions with an entry in the current block.
     covered: BTreeSet<usize>,
     to_checkpoint: Sender<Vec<Arc<File>>>,
     checkpointed: Receiver<()>,
@@ -249,7 +250,7 @@ impl Journal {
 fn checkpoint(dirty: &Receiver<Vec<Arc<File>>>, done: &Sender<()>) -> io::Result<()> {
     for files in dirty {
         sync_all(&files)?;
-        // There is no receiver for the last one if groups are not synced.
+        // Sending fails if the `Journal` has already been dropped, which is harmless.
         let _ = done.send(());
     }
     Ok(())

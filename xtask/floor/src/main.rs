@@ -1,9 +1,9 @@
 //! `cargo xtask floor`: minimal programs that do only the essential work of a broker, as baselines
 //! (floors) for benchmarks.
 //!
-//! A raw rate mostly reflects the machine; the ratio to a floor measured in the same minute is
-//! meaningful. Each floor runs its server in a separate process, so that its CPU time is measured
-//! apart from the load generator's.
+//! An absolute rate mostly reflects the machine, so benchmark results are compared with a floor
+//! measured in the same minute. Each floor runs its server in a separate process, so that its CPU
+//! time is measured apart from the load generator's.
 
 #![allow(
     clippy::print_stdout,
@@ -97,7 +97,8 @@ struct Server {
 }
 
 impl Server {
-    /// Starts this executable with other arguments. A server first prints its port.
+    /// Starts this executable as a server with the given arguments, and reads the port that the
+    /// server prints first.
     fn start(arguments: &[&str], cpus: Option<&str>) -> Result<Server> {
         let executable = std::env::current_exe()?;
         let mut command = match cpus {

@@ -80,7 +80,8 @@ pub(crate) fn measure(load: &Load, server_cpus: Option<&str>) -> Result<Value> {
     let batches = load.bytes.div_ceil(load.batch_bytes as u64);
     let cpu_before = process::cpu_seconds(server.pid())?;
     let start = Instant::now();
-    // The channel's capacity is the window: sending blocks while it is full.
+    // The channel's capacity limits the number of unacknowledged batches: sending blocks while it
+    // is full.
     let (sent, unacknowledged) = sync_channel::<Instant>(load.in_flight);
     let reader = thread::spawn(move || -> Result<_> {
         let mut latency_us = histogram_us();

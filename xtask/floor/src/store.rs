@@ -114,8 +114,9 @@ pub(crate) fn measure(load: &Load) -> Result<Value> {
     }))
 }
 
-/// Sends all objects to a reader over a single connection, like a consumer's, with the same
-/// concurrency as the read. The time includes the reader's final confirmation.
+/// Sends all objects to a reader process over a single connection, as a broker does to a consumer.
+/// Objects are read with the same concurrency as in the read measurement. The returned time
+/// includes waiting for the reader to reply with the byte count.
 async fn send_all(
     operator: &Operator,
     objects: &[String],

@@ -24,7 +24,7 @@ pub(super) struct Image<'a> {
     pub(super) repository: &'a str,
     /// Version of the programs.
     pub(super) version: &'a str,
-    /// Unix time in seconds.
+    /// Creation time of the image.
     pub(super) created: u32,
 }
 

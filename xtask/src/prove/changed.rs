@@ -7,7 +7,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use super::proof::Proof;
 
-/// Inputs of every build.
+/// Files and directories that every build depends on. A change to one of them affects all proofs.
 const BUILD_INPUTS: [&str; 4] = ["Cargo.toml", "Cargo.lock", "rust-toolchain.toml", ".cargo"];
 
 /// The files that differ from `revision` or are untracked. A renamed file counts under both names.

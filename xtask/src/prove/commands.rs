@@ -21,7 +21,7 @@ pub(super) const SINGLE_BROKER: [&str; 7] = [
     "e2e/tests/python.rs",
 ];
 
-/// Makes tests run at full length.
+/// Environment variable that makes tests run at full length.
 const EXHAUSTIVE: &str = "HEADWATER_EXHAUSTIVE";
 
 pub(super) fn prove(proof: Proof, seeds: u64) -> Result<()> {
@@ -32,7 +32,7 @@ pub(super) fn prove(proof: Proof, seeds: u64) -> Result<()> {
     Ok(())
 }
 
-/// Arguments of `.ci/install`.
+/// Returns the tools that a proof needs, as arguments for `.ci/install`.
 fn tools(proof: Proof) -> &'static str {
     match proof {
         Proof::Instructions => "valgrind",
@@ -93,7 +93,8 @@ fn commands(proof: Proof, seeds: u64) -> Result<Vec<Command>> {
             vec![tests]
         }
         Proof::KafkaClients => {
-            // The skipped modules always start three brokers.
+            // The runs against three brokers skip these modules, because they start three brokers
+            // in any case and the default run covers them.
             let tests = || e2e("kafka", 4, "--skip failover:: --skip long:: --skip tour::");
             let three = |brokers| with(tests(), "HEADWATER_KAFKA_BROKERS", brokers);
             vec![
@@ -148,7 +149,7 @@ fn simulator(seeds: u64, flags: &[&str]) -> Command {
     command
 }
 
-/// A test target of `e2e`, ignored tests included.
+/// Returns the command that runs one end-to-end test target, including its ignored tests.
 fn e2e(target: &str, threads: usize, filters: &str) -> Command {
     let mut command = cargo("test");
     command
@@ -159,7 +160,7 @@ fn e2e(target: &str, threads: usize, filters: &str) -> Command {
     command
 }
 
-/// A cargo command on the release build.
+/// Returns a cargo command that uses the statically linked release build.
 fn cargo(arguments: &str) -> Command {
     let mut command = static_cargo();
     command
@@ -178,7 +179,7 @@ fn script(path: &str) -> Command {
     Command::new(crate::repository().join(path))
 }
 
-/// Returns a `PATH` with these tools in it.
+/// Installs the tools with `.ci/install`, and returns a `PATH` value that includes them.
 fn install(tools: &str) -> Result<String> {
     let mut install = script(".ci/install");
     install

@@ -7,7 +7,8 @@ use anyhow::Result;
 
 use crate::{execute, programs};
 
-/// Clusters of this release must support a rolling upgrade.
+/// Commit of the last release. Clusters that run it must support a rolling upgrade to the current
+/// build.
 const RELEASED_COMMIT: &str = "cef6a7d";
 pub(super) const PROGRAMS_VARIABLE: &str = "HEADWATER_RELEASED";
 pub(super) const CHECKOUT_VARIABLE: &str = "HEADWATER_E2E_EARLIER";

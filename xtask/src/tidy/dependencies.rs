@@ -22,7 +22,8 @@ enum External {
 use External::{AnyBut, Only};
 
 const KUBERNETES: &[&str] = &["kube", "k8s-openapi", "schemars", "opendal"];
-/// `cli` and `e2e` must use the SDK, never gRPC directly.
+/// Crates that the CLI and the end-to-end tests must not use, because they must go through the SDK
+/// instead of calling gRPC or object stores directly.
 const WIRE: &[&str] = &["opendal", "tonic", "tonic-prost", "prost"];
 
 const TABLE: &[Rule] = &[
@@ -82,8 +83,9 @@ const TABLE: &[Rule] = &[
         krate: "headwater-core",
         internal: &["headwater-log", "headwater-record", "headwater-settings"],
         // prost: for messages that the core itself keeps on disk, never for the wire contract.
-        // regex: groups subscribe to topics by pattern; it needs no more time than the name is long.
-        // strsim: an unknown topic is rejected with the nearest name that exists.
+        // regex: groups subscribe to topics by pattern, and matching takes time linear in the
+        // name's length.
+        // strsim: the error for an unknown topic suggests the most similar existing name.
         external: Only(&[
             "bytes",
             "prost",
@@ -122,7 +124,8 @@ const TABLE: &[Rule] = &[
             "headwater-settings",
             "headwater-tier",
         ],
-        // opendal: the stores are opened here, with their credentials and layers.
+        // opendal is allowed, because the broker opens the object stores with their credentials and
+        // layers.
         external: AnyBut(&["kube", "k8s-openapi", "schemars"]),
     },
     Rule {
@@ -132,7 +135,8 @@ const TABLE: &[Rule] = &[
     },
     Rule {
         krate: "headwater-cli",
-        // broker and operator: one binary holds all programs (ADR 19). crds: feature `kubernetes`, for `k8s`.
+        // broker and operator: one binary holds all programs (ADR 19).
+        // crds: for the `k8s` commands, behind the `kubernetes` feature.
         internal: &[
             "headwater-broker",
             "headwater-client",
@@ -204,7 +208,7 @@ const TABLE: &[Rule] = &[
         internal: &["headwater-settings"],
         external: AnyBut(&["kube", "opendal", "tonic", "tokio"]),
     },
-    // Only types, so that it builds even when the generated code is broken.
+    // Depends only on the CRD types, so that it builds even when the generated code is broken.
     Rule {
         krate: "headwater-codegen",
         internal: &["headwater-crds"],

@@ -69,7 +69,8 @@ fn top_level_module(path: &Path) -> Option<&str> {
         .filter(|module| !["lib", "main"].contains(module))
 }
 
-/// Modules named `documentation` are the tests that generate the reference.
+/// Returns whether a file is test code. Modules named `documentation` count, because they are tests
+/// that generate the reference docs.
 fn is_test(path: &Path) -> bool {
     path.with_extension("")
         .iter()

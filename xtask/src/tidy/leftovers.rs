@@ -77,7 +77,8 @@ fn is_ignored_without_requirement(line: &str) -> bool {
         })
 }
 
-/// Matches the words at the start of a string or of a clause, but not in a sentence such as "it does not run".
+/// Returns whether a line prints the notice of a skipped test. The phrase must start a string or
+/// follow a colon, so a sentence such as "it does not run" does not match.
 fn reports_a_skip(line: &str) -> bool {
     let line = line.to_lowercase();
     ["\"", ": "]

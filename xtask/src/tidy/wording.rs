@@ -34,7 +34,7 @@ const PARAPHRASES: &[(&str, &str)] = &[
 /// Paths that may contain paraphrases: this file, and the image's list of Unix users.
 const EXEMPT: &[&str] = &[file!(), "xtask/src/image/layout.rs"];
 
-/// First words that turn a comment into a riddle: "Where." or "What, verified."
+/// First words that make a comment too cryptic to understand, as in "Where." or "What, verified."
 const QUESTION_WORDS: &[&str] = &["What", "Who", "Where", "How", "Of"];
 
 /// Limit on the share of comments that start with one of [`QUESTION_WORDS`].

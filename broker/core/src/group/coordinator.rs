@@ -26,9 +26,11 @@ pub struct GroupConfig {
     /// An empty group and its offsets are deleted this long after its last member left or its last
     /// commit.
     pub offsets_retention_ms: u64,
-    /// Memory limit for the groups of all coordinators on this broker. It restricts only growth.
+    /// Memory limit for the groups of all coordinators on this broker. Only requests that would
+    /// increase memory use are rejected at the limit.
     pub state_bytes_max: usize,
-    /// Groups are rewritten once the log exceeds both this size and three times their own size.
+    /// All groups are rewritten at the end of the log once the log is larger than this threshold
+    /// and also more than three times the size of the groups.
     pub rewrite_threshold_bytes: u64,
     /// Time that the initial rebalance of a classic group waits for more members.
     pub first_rebalance_delay_ms: u64,
@@ -59,14 +61,15 @@ pub struct Coordinator {
     pub(super) topology_version: u64,
     /// Groups ordered by their next deadline.
     pub(super) timers: BTreeSet<(u64, GroupKey)>,
-    /// Monotonic time before which no session timeout starts, because the coordinator could not
-    /// receive heartbeats earlier.
+    /// Monotonic time since which this coordinator has been able to receive heartbeats. Session
+    /// timeouts are measured from this time at the earliest, so that members do not expire because
+    /// the coordinator was unavailable.
     pub(super) sessions_start_ms: u64,
     pub(super) rewrite: Option<Rewrite>,
     /// Context of the current step.
     pub(super) context: StepContext,
     pub(super) memory: MemoryContext,
-    /// Memory of the groups when they were read from the log or restored.
+    /// Memory use of the groups at the time when they were read from the log or restored.
     pub(super) loaded_bytes: usize,
 }
 
@@ -85,8 +88,9 @@ impl Coordinator {
     /// Takes over the groups of a fully replayed partition. All members get a full session timeout
     /// to reconnect.
     ///
-    /// `topology` must be at least as recent as the partition's leadership: a topic missing from it
-    /// counts as deleted, and its offsets are removed.
+    /// `topology` must be at least as recent as the metadata that made this broker the partition's
+    /// leader. A topic that is missing from `topology` counts as deleted, and its offsets are
+    /// removed.
     pub fn new(
         config: GroupConfig,
         replay: Replay,
@@ -152,7 +156,7 @@ impl Coordinator {
 
     fn apply(&mut self, input: Input) {
         match input {
-            // Another broker may coordinate these groups by now.
+            // The lease has expired, so another broker may coordinate these groups by now.
             Input::Request { ticket, .. } | Input::List { ticket, .. }
                 if self.context.lease_expired =>
             {
@@ -196,7 +200,8 @@ impl Coordinator {
         result: Result<Response, Rejection>,
     ) {
         let existing = self.groups.get(group);
-        // A response about a missing group depends on the record that removed it.
+        // If the group does not exist, the record that removed it may not be committed yet, so wait
+        // for the whole log.
         let after = existing.map_or(self.outbox.end(), |group| group.written_end);
         self.outbox
             .release_after(after, Output::Response(ticket, result));
@@ -244,9 +249,9 @@ impl Coordinator {
         self.groups.apply(group, change, end);
     }
 
-    /// Returns a group's current epoch. A new group starts at the log end offset. Every epoch takes
-    /// at least one record, so that is higher than any epoch of an earlier group with the same
-    /// name.
+    /// Returns a group's current epoch. A new group uses the log end offset as its first epoch.
+    /// Every epoch increase writes at least one record, so the log end offset is higher than any
+    /// epoch of an earlier group with the same name.
     pub(super) fn epoch(&self, group: &GroupKey) -> GroupEpoch {
         self.groups
             .get(group)

@@ -53,7 +53,8 @@ pub struct GroupDescription {
     pub summary: GroupSummary,
     /// Sorted by id.
     pub members: Vec<MemberDescription>,
-    /// Sorted by topic id and partition. Excludes sentinel offsets.
+    /// Sorted by topic id and partition. Excludes the negative sentinel values that Kafka clients
+    /// may commit.
     pub offsets: Vec<(PartitionKey, CommittedOffset)>,
 }
 

@@ -140,7 +140,7 @@ member_text! {
 }
 member_text! {
     /// The id of a static member, which survives restarts of its process. Cheap to clone.
-    InstanceId, "static name"
+    InstanceId, "instance id"
 }
 
 /// The version of a group's assignment, incremented on every change. A member's assignment carries

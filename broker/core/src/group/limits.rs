@@ -25,11 +25,12 @@ pub const MEMBERS_MAX: usize = 1_000;
 
 /// Maximum number of protocols per classic member. Kafka's clients ship with five.
 pub const CLASSIC_PROTOCOLS_MAX: usize = 32;
-/// Maximum total size of one classic member's protocols. More does not fit in one request of a
-/// Kafka client.
+/// Maximum total size of the protocol names and metadata in one classic member's join. A Kafka
+/// client cannot fit more into one request.
 pub const CLASSIC_MEMBER_BYTES_MAX: usize = 1 << 20;
-/// Maximum total size of all classic members' profiles and metadata for one protocol. They share
-/// one record with the assignments, and a batch must stay below 16 MiB.
+/// Maximum total size, over all members of a classic group, of their details (such as ids and
+/// client address) and their metadata for one protocol. These are stored in the same record as the
+/// assignments, and a batch must stay below 16 MiB.
 pub const CLASSIC_METADATA_BYTES_MAX: usize = 6 << 20;
 /// Maximum total size of a classic group's assignments.
 pub const CLASSIC_ASSIGNMENTS_BYTES_MAX: usize = 6 << 20;
@@ -40,33 +41,36 @@ pub const FIRST_REBALANCE_DELAY_MS_DEFAULT: u64 = 3_000;
 /// Allowed session timeouts: from one second, which tolerates a lost heartbeat, to Kafka's 30
 /// minutes.
 pub const SESSION_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=1_800_000;
-/// Default time that a partition stays unconsumed after its consumer dies. Kafka waits 45 s because
-/// its rebalances are expensive; here only that member's partitions move.
+/// Default session timeout, which is how long a partition stays unconsumed after its consumer dies.
+/// Kafka waits 45 s because its rebalances are expensive; here only the dead member's partitions
+/// move.
 pub const SESSION_TIMEOUT_MS_DEFAULT: u32 = 10_000;
 /// Allowed rebalance timeouts. The timeout bounds the processing of records already read from a
 /// revoked partition.
 pub const REBALANCE_TIMEOUT_MS: RangeInclusive<u32> = 1_000..=3_600_000;
 /// Used when a member specifies no rebalance timeout.
 pub const REBALANCE_TIMEOUT_MS_DEFAULT: u32 = 60_000;
-/// A gap this long between steps means that the coordinator itself stalled. Heartbeats may be
-/// queued, so all sessions restart. The driver steps it at least once a second.
+/// If this much time passes between two steps, the coordinator itself has stalled, because the
+/// driver steps it at least once a second. Heartbeats may have queued up during the stall, so the
+/// session timers of all members are restarted.
 pub const STALL_THRESHOLD_MS: u64 = 3_000;
-/// Bounds on the interval at which wall-clock expiry is rechecked, since that clock may jump.
+/// Minimum and maximum delay before an empty group's expiry is checked again. Expiry uses the wall
+/// clock, which may jump, so a single long timer would not be reliable.
 pub const EXPIRY_CHECK_MS: RangeInclusive<u64> = 1_000..=3_600_000;
 
 /// Retention of an empty group's offsets. Kafka's default.
 pub const OFFSETS_RETENTION_MS_DEFAULT: u64 = 7 * 24 * 60 * 60 * 1_000;
-/// Memory limit of groups in tests and simulations: about 10,000 groups of one member and a few partitions. A broker
-/// derives its own from its memory limit.
+/// Memory limit for group state in tests and simulations: enough for about 10,000 groups, each with
+/// one member and a few partitions. A real broker derives this limit from its overall memory limit.
 pub const STATE_BYTES_MAX_DEFAULT: usize = 32 << 20;
 
-/// A batch is closed by the record that takes it past this size.
+/// The open batch is closed as soon as a record brings it to this size or more.
 pub const BATCH_BYTES: usize = 1 << 20;
 /// Maximum number of offsets per record, which keeps a record within 4 MiB even with the longest
 /// metadata.
 pub const OFFSETS_PER_RECORD_MAX: usize = 1_000;
-/// Groups are rewritten once the log exceeds both this size and three times their own size.
-/// Replaying this much takes about 50 ms.
+/// The log is compacted by rewriting all groups once its size exceeds this threshold plus three
+/// times the size of the group state. Replaying a log of this size takes about 50 ms.
 pub const REWRITE_THRESHOLD_BYTES_DEFAULT: u64 = 4 << 20;
 /// A rewrite is spread over at most this many steps, to keep each step short.
 pub const REWRITE_STEPS_MAX: u64 = 16;

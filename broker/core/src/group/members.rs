@@ -29,8 +29,9 @@ impl Coordinator {
             return Err(Rejection::GroupKindMismatch { group: key.clone() });
         }
         self.check_member(key, &join)?;
-        // Refresh first, so that newly created topics count as new to the group, not just to this
-        // member.
+        // Apply topology changes before adding the member. A newly created topic that existing
+        // members already subscribe to is then consumed from its first record, instead of being
+        // treated as first subscribed to by this join.
         self.refresh(key);
         let kind = self.groups.get(key).map(|group| group.kind);
         if kind != Some(GroupKind::Consumer) {
@@ -127,7 +128,7 @@ impl Coordinator {
             );
         };
         if member.membership.join_epoch != caller.join_epoch
-            && !planted::instead(Bug::GroupAnyConnection, false, true)
+            && !planted::substitute(Bug::GroupAnyConnection, false, true)
         {
             return Err(Rejection::StaleConnection {
                 member: caller.member.clone(),
@@ -139,8 +140,9 @@ impl Coordinator {
         Ok(())
     }
 
-    /// Rejects a join that would exceed the member limit or the coordinator's memory limit.
-    /// Rejoining members and static replacements do not count as new.
+    /// Rejects a join that would exceed the member limit or the coordinator's memory limit. A
+    /// member that rejoins, or that replaces a static member with the same instance id, does not
+    /// count as a new member.
     fn check_member(&self, key: &GroupKey, join: &Join) -> Result<(), Rejection> {
         let Some(group) = self.groups.get(key) else {
             return self.check_new_group();
@@ -180,8 +182,8 @@ impl Coordinator {
     }
 
     /// Returns the static member that this join replaces, if any, and the partitions that the
-    /// member keeps or inherits. The replaced member's revoked partitions count as released, as for
-    /// any removed member.
+    /// joining member keeps or inherits. Partitions that were being revoked from the replaced
+    /// member are not inherited: they count as released, as they do when any member is removed.
     fn inherited_partitions(
         &self,
         key: &GroupKey,

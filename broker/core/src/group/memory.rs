@@ -4,15 +4,17 @@ use super::coordinator::Coordinator;
 use super::messages::Rejection;
 use crate::limits::GROUPS_TOPIC_PARTITIONS;
 
-/// New groups leave this fraction of the limit free for members and offsets of existing groups.
+/// A new group is admitted only while `1 / RESERVE_DIVISOR` of the memory limit is free. That part
+/// is reserved for new members and offsets of existing groups.
 const RESERVE_DIVISOR: usize = 4;
 
-/// The state of the broker's other coordinators, which share the memory limit.
+/// Broker-wide inputs to the memory check. All coordinators on a broker share one memory limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct MemoryContext {
-    /// Memory used by their groups.
+    /// Memory used by the groups of the broker's other coordinators.
     pub other_bytes: usize,
-    /// Offsets from a backup are being committed. They count as stored, so no limit applies.
+    /// Whether offsets from a backup are being committed. They are treated like groups loaded from
+    /// the log, so the limit does not apply.
     pub is_restoring: bool,
 }
 
@@ -22,7 +24,7 @@ impl Coordinator {
         self.groups.bytes() + self.classic.bytes()
     }
 
-    /// Applies to all later steps.
+    /// Sets the memory context that all later steps use.
     pub fn set_memory_context(&mut self, context: MemoryContext) {
         if self.memory.is_restoring {
             self.loaded_bytes = self.memory_bytes();
@@ -30,18 +32,19 @@ impl Coordinator {
         self.memory = context;
     }
 
-    /// Admits a new group.
+    /// Checks that there is enough memory for a new group.
     pub(super) fn check_new_group(&self) -> Result<(), Rejection> {
         self.check_total(self.config.state_bytes_max - self.reserve_bytes())
     }
 
-    /// Admits a new member or offset of an existing group.
+    /// Checks that there is enough memory for a new member or offset in an existing group.
     pub(super) fn check_growth(&self) -> Result<(), Rejection> {
         self.check_either(self.config.state_bytes_max, self.guaranteed_bytes())
     }
 
-    /// Admits a classic member that rejoins with larger metadata. The metadata lists the member's partitions, so it grows in
-    /// ordinary rebalances, which must not evict the member.
+    /// Checks that there is enough memory for a classic member that rejoins with larger metadata.
+    /// The limits are 50% higher here: the metadata lists the member's partitions, so it grows in
+    /// ordinary rebalances, and these must not evict the member.
     pub(super) fn check_rejoin(&self) -> Result<(), Rejection> {
         self.check_either(
             self.config.state_bytes_max / 2 * 3,
@@ -53,8 +56,9 @@ impl Coordinator {
         self.config.state_bytes_max / RESERVE_DIVISOR
     }
 
-    /// Existing groups may use this much even on a broker that is above its limit, as after a failover or with a lowered
-    /// limit. Otherwise their consumers could not restart.
+    /// Returns the memory that this coordinator's existing groups may use even if the broker is
+    /// above its limit, as it can be after a failover or after the limit was lowered. Without this
+    /// guarantee, the consumers of those groups could not restart.
     fn guaranteed_bytes(&self) -> usize {
         self.loaded_bytes + self.reserve_bytes() / GROUPS_TOPIC_PARTITIONS as usize
     }

@@ -126,8 +126,9 @@ pub enum Response {
         /// Distinguishes this connection from earlier ones, see [`Caller::join_epoch`].
         join_epoch: GroupEpoch,
         assignment: Assignment,
-        /// The assigned partitions that the member has owned continuously since the epoch it joined
-        /// with. It may keep its position in these, and starts all others at the committed offset.
+        /// The assigned partitions that the member has owned continuously since the epoch in its
+        /// join request. The member may keep its read position in these partitions, and must start
+        /// all others at the committed offset.
         retained: Vec<PartitionKey>,
     },
     /// Carries the current assignment if it is newer than the epoch that the member sent.
@@ -150,8 +151,8 @@ pub enum Progress {
     /// Consumption resumes at this offset.
     Committed(CommittedOffset),
     /// No offset is committed. The consumer's reset policy picks the start, by default the log end.
-    /// The consumer commits that position before reading; otherwise its successor would find a
-    /// later log end and skip the records in between.
+    /// The consumer commits that position before reading. Otherwise the partition's next owner
+    /// would start at a later log end and skip the records in between.
     NoOffset,
     /// No offset is committed, and the partition was added after the group first subscribed to the
     /// topic. Consumption starts at the first record.
@@ -167,7 +168,9 @@ impl Progress {
         }
     }
 
-    /// The progress for a gRPC member. Kafka's sentinel for the log start keeps its meaning, and any other means no offset.
+    /// Converts a sentinel offset, which only Kafka clients commit, for a gRPC member. Kafka's
+    /// sentinel for the log start (-2) becomes `NewPartition`, which also starts at the first
+    /// record. Any other sentinel becomes `NoOffset`.
     pub fn without_sentinel(self) -> Progress {
         const EARLIEST: i64 = -2;
         match &self {
@@ -193,14 +196,15 @@ pub enum Output {
     },
     /// The response to a request.
     Response(Ticket, Result<Response, Rejection>),
-    /// A member has a new assignment. The holder of its connection fetches it with a heartbeat on
-    /// the member's behalf.
+    /// A member has a new assignment. The task that serves the member's connection then fetches the
+    /// assignment by sending a heartbeat on the member's behalf.
     Assigned {
         group: GroupKey,
         member: MemberId,
         /// Epoch of the new assignment.
         epoch: GroupEpoch,
     },
-    /// Advances the log start to this offset. All earlier state has been rewritten after it.
+    /// Advances the log start to this offset. The state held by earlier records has been written
+    /// again after this offset, so they can be deleted.
     AdvanceLogStart(Offset),
 }

@@ -32,7 +32,7 @@ impl Group {
         let topic = self.topics.get(&TopicId(partition.topic));
         match self.committed(partition) {
             Some(committed) => Progress::Committed(committed.clone()),
-            None if planted::instead(Bug::GroupAddedIsNowhere, false, true) => Progress::NoOffset,
+            None if planted::substitute(Bug::GroupAddedIsNowhere, false, true) => Progress::NoOffset,
             None if topic.is_some_and(|topic| partition.index >= topic.initial_partitions) => {
                 Progress::NewPartition
             }
@@ -77,7 +77,8 @@ impl Coordinator {
             if let Committer::Consumer(caller) = committer {
                 self.check_owner(key, caller, *partition)?;
             }
-            // Checked per offset, so that a new partition does not fail the commit of the others.
+            // The memory limit is checked per offset. If the first offset for a partition is
+            // rejected, the offsets that need no more memory are still committed.
             match group.map(|group| group.committed(*partition)) {
                 Some(Some(known)) if known.metadata.len() >= offset.metadata.len() => Ok(()),
                 Some(_) => self.check_growth(),
@@ -160,7 +161,7 @@ impl Coordinator {
         let group = self.groups.get(key);
         let member = group.and_then(|group| group.members.get(&caller.member));
         match member.and_then(|member| member.membership.owned.get(&partition)) {
-            _ if planted::instead(Bug::GroupCommitUnchecked, false, true) => Ok(()),
+            _ if planted::substitute(Bug::GroupCommitUnchecked, false, true) => Ok(()),
             Some(ownership) if ownership.since <= caller.epoch => Ok(()),
             Some(ownership) => Err(Rejection::StaleEpoch {
                 topic: topic.clone(),

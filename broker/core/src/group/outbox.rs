@@ -9,13 +9,12 @@ use headwater_record::{BatchBuilder, Compression, Offset, Record};
 use super::limits::BATCH_BYTES;
 use super::messages::{Output, Rejection};
 
-/// A coordinator's pending outputs. `committed <= end` once the driver has reported the high
-/// watermark.
+/// A coordinator's pending outputs. `high_watermark <= end_offset` holds once the driver has
+/// reported the high watermark.
 #[derive(Debug)]
 pub(super) struct Outbox {
     /// Offset of the next record.
     end: Offset,
-    /// The high watermark.
     committed: Offset,
     /// The open batch, which starts at `batch_start`.
     batch: BatchBuilder,
@@ -73,7 +72,7 @@ impl Outbox {
 
     /// Releases `output` once the high watermark reaches `offset`.
     pub(super) fn release_after(&mut self, offset: Offset, output: Output) {
-        if offset <= self.committed || planted::instead(Bug::GroupResponseUncommitted, false, true)
+        if offset <= self.committed || planted::substitute(Bug::GroupResponseUncommitted, false, true)
         {
             self.ready.push(output);
         } else {
@@ -112,7 +111,8 @@ impl Outbox {
         std::mem::take(&mut self.ready)
     }
 
-    /// Rejects all held responses, because this coordinator will commit nothing more.
+    /// Consumes the outbox of a coordinator that will commit nothing more, and returns a
+    /// `NotCoordinator` rejection for each held response.
     pub(super) fn abandon(self) -> Vec<Output> {
         self.held
             .into_values()

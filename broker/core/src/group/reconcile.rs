@@ -37,8 +37,8 @@ impl Group {
         topics
     }
 
-    /// Returns the members sorted by instance id if static (it survives restarts), and otherwise by
-    /// member id.
+    /// Returns the members sorted by instance id if they have one, because it survives restarts,
+    /// and otherwise by member id.
     fn sorted_members(&self) -> Vec<&MemberId> {
         let mut members: Vec<_> = self.members.iter().collect();
         members.sort_by_key(|(id, member)| {
@@ -111,8 +111,9 @@ impl Coordinator {
         if !group.members.is_empty() {
             self.rebalance_members(key);
         } else if group.empty_since_ms.is_none() && self.classic.member_count(key) == 0 {
-            // Retain the group even without commits: it records which partitions start at their
-            // first record.
+            // Keep the empty group even if it has no committed offsets. Its `initial_partitions`
+            // counts record which partitions were added later and must be consumed from their first
+            // record.
             let now_ms = self.context.now.wall_ms;
             self.write(key, Change::group(group.kind, group.epoch, Some(now_ms)));
         }
@@ -146,7 +147,8 @@ impl Coordinator {
             .into_iter()
             .filter_map(|(partition, index)| Some((partition, member(index)?)))
             .collect();
-        // These topics were subscribed to before they existed.
+        // The group subscribed to these topics before they existed. An initial partition count of 0
+        // makes it consume all their partitions from the first record.
         let new = topics
             .iter()
             .map(|subscribed_topic| subscribed_topic.topic)
@@ -190,7 +192,7 @@ impl Coordinator {
                 }
             }
         }
-        if planted::instead(Bug::GroupGrantUnreleased, false, true) {
+        if planted::substitute(Bug::GroupGrantUnreleased, false, true) {
             owners.append(&mut next_owners);
         }
         group.next_owners = next_owners;
@@ -213,7 +215,7 @@ impl Coordinator {
         }
         let is_released = |ownership: &Ownership| {
             let confirmed = |revoked| {
-                revoked <= epoch || planted::instead(Bug::GroupReleaseUnconfirmed, false, true)
+                revoked <= epoch || planted::substitute(Bug::GroupReleaseUnconfirmed, false, true)
             };
             ownership.revoked.is_some_and(confirmed)
         };

@@ -43,8 +43,8 @@ pub enum Rejection {
     },
     /// Another member has taken over the instance id.
     #[error(
-        "member {current:?} has taken over the static name {instance:?}; give each running \
-         consumer a unique static name"
+        "member {current:?} has taken over the instance id {instance:?}; give each running \
+         consumer a unique instance id"
     )]
     FencedInstance {
         instance: InstanceId,
@@ -136,7 +136,8 @@ pub enum Rejection {
     },
     /// No member has the instance id.
     #[error(
-        "group {group:?} has no member with the static name {instance:?}; describe the group to list its members"
+        "group {group:?} has no member with the instance id {instance:?}; describe the group to \
+         list its members"
     )]
     UnknownInstance {
         group: GroupKey,

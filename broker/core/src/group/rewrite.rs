@@ -1,10 +1,13 @@
 //! Bounds the log: all groups are rewritten periodically, so that earlier records can be deleted.
 //!
 //! Let `G` be the groups' memory use ([`Groups::bytes`](super::state::Groups::bytes); the encoded
-//! form is smaller). A rewrite starts when the log exceeds `rewrite_threshold_bytes + 3 G`. It
-//! writes at most `G`, and meanwhile other writes add at most as much, plus one step's worth. So
-//! the log never exceeds `rewrite_threshold_bytes + 5 G` plus the writes of one step. A rewrite
-//! interrupted by a restart starts over, and its records remain until then.
+//! form is smaller). A rewrite starts when the log exceeds `rewrite_threshold_bytes + 3 G`, and
+//! writes at most `G`. Each step rewrites at least as many bytes as its requests wrote, so during
+//! the rewrite requests add at most another `G`, plus the writes of one step. The log therefore
+//! never exceeds `rewrite_threshold_bytes + 5 G` plus the writes of one step.
+//!
+//! A rewrite that is interrupted by a restart starts over. The records it had already written stay
+//! in the log until the new rewrite completes.
 
 use headwater_log::planted::{self, Bug};
 
@@ -39,7 +42,7 @@ impl Coordinator {
                 return;
             }
             for change in group.changes() {
-                if planted::instead(Bug::GroupRewriteForgets, false, true)
+                if planted::substitute(Bug::GroupRewriteForgets, false, true)
                     && matches!(change, Change::Topic { .. })
                 {
                     continue;
@@ -50,7 +53,7 @@ impl Coordinator {
             }
             rewrite.last = Some(key.clone());
         }
-        let end = if planted::instead(Bug::GroupStartEarly, false, true) {
+        let end = if planted::substitute(Bug::GroupStartEarly, false, true) {
             start
         } else {
             self.outbox.end()

@@ -71,8 +71,8 @@ impl Client {
 pub(super) struct Ownership {
     /// The epoch since which the member has owned the partition continuously.
     pub(super) since: GroupEpoch,
-    /// The epoch that revoked it. No other member gets it until this member acknowledges that epoch
-    /// or a later one.
+    /// The epoch at which the partition was revoked. No other member gets the partition until this
+    /// member acknowledges that epoch or a later one.
     pub(super) revoked: Option<GroupEpoch>,
 }
 
@@ -145,8 +145,8 @@ impl GroupTopic {
     }
 }
 
-/// Upper bounds on memory use, excluding strings. They exceed the encoded sizes and are close to
-/// measured values.
+/// Upper bounds on the memory that one item uses, excluding its strings. Each bound is larger than
+/// the item's encoded size and close to its measured memory use.
 const GROUP_BYTES: usize = 640;
 const TOPIC_BYTES: usize = 320;
 const MEMBER_BYTES: usize = 768;
@@ -171,8 +171,8 @@ pub(super) struct Group {
 
     /// End offset of the group's last record. Responses about the group wait until it is committed.
     pub(super) written_end: Offset,
-    /// The coordinator's topology version at the last assignment. `None` if a new assignment is
-    /// needed.
+    /// The coordinator's topology version when the group's assignment was last computed. `None` if
+    /// a new assignment is needed.
     pub(super) assigned_topology: Option<u64>,
     /// Target owners of the partitions that are not yet released. Not persisted: recomputed after a
     /// restart.

@@ -45,8 +45,8 @@ pub enum SubscriptionError {
 pub struct TopicPattern(Arc<str>);
 
 impl TopicPattern {
-    /// Parses `pattern` or `namespace/pattern`. A bare pattern applies to `default_namespace`.
-    /// Topic names contain no slash, so the first one ends the namespace.
+    /// Parses `pattern` or `namespace/pattern`. An unqualified pattern applies to
+    /// `default_namespace`. Topic names contain no slash, so the first slash ends the namespace.
     pub fn parse(input: &str, default_namespace: &str) -> Result<TopicPattern, SubscriptionError> {
         let (namespace, pattern) = input.split_once('/').unwrap_or((default_namespace, input));
         if pattern.is_empty() {
@@ -60,8 +60,8 @@ impl TopicPattern {
             let namespace = namespace.chars().take(NAMESPACE_BYTES_MAX + 1).collect();
             return Err(SubscriptionError::Namespace { namespace });
         }
-        // Compile the bare pattern first, to reject one that is only valid inside the anchoring
-        // parentheses.
+        // Compile the pattern without anchors first. A pattern such as `a)|(b` is invalid, but
+        // would compile inside the parentheses that anchoring adds.
         compile(pattern)?;
         compile_anchored(pattern)?;
         Ok(TopicPattern(format!("{namespace}/{pattern}").into()))
@@ -118,7 +118,8 @@ fn compile(pattern: &str) -> Result<Regex, SubscriptionError> {
         })
 }
 
-/// Topics by name, by pattern, or both. They need not exist.
+/// The topics that a member subscribes to: a list of names, a pattern, or both. The topics need not
+/// exist.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Subscription {
     topics: Vec<TopicName>,

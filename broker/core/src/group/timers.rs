@@ -9,7 +9,8 @@ use super::limits::EXPIRY_CHECK_MS;
 use super::state::{Change, Group, Member};
 
 impl Coordinator {
-    /// Fires all due timers. While the disk is full nothing can be written, so they stay due.
+    /// Fires all timers that are due. While the disk is full, no records can be written, so the
+    /// timers are left to fire in a later step.
     pub(super) fn fire_due_timers(&mut self) {
         if self.context.storage_full {
             return;
@@ -57,9 +58,10 @@ impl Coordinator {
         self.write(key, Change::GroupDeleted);
     }
 
-    /// Arms the timers of all groups and restarts the revocation timers of their members.
+    /// Schedules the timers of all groups, and restarts the rebalance timeout of each member that
+    /// still has partitions to revoke.
     pub(super) fn arm_all(&mut self) {
-        if planted::instead(Bug::GroupTimersForgotten, false, true) {
+        if planted::substitute(Bug::GroupTimersForgotten, false, true) {
             return;
         }
         let keys: Vec<_> = self
@@ -77,7 +79,8 @@ impl Coordinator {
         }
     }
 
-    /// Returns a group's next deadline. After the timer has fired, it is in the future.
+    /// Returns a group's next deadline. Once the group's timer has been handled, the result is
+    /// always in the future.
     fn next_deadline_ms(&self, group: &Group) -> u64 {
         let Some(since_ms) = group.empty_since_ms else {
             let members = group

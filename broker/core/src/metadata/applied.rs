@@ -33,7 +33,6 @@ pub enum Applied {
     /// A topic was deleted. Brokers with replicas close them, remove the directory and confirm.
     TopicDeleted {
         id: TopicId,
-        /// The topic's partition count.
         partitions: u32,
     },
     /// A broker or the tier has removed its data of a deleted topic.
@@ -55,7 +54,7 @@ pub enum Applied {
     TierAdopted,
     /// The default topic settings changed.
     TopicDefaultsSet,
-    /// The broker lost its leaderships, which moved to other replicas where possible.
+    /// The broker was fenced. Leadership of its partitions moved to other replicas where possible.
     BrokerFenced,
     /// The broker may lead and join ISRs again, and took over leaderless partitions.
     BrokerUnfenced,
@@ -69,13 +68,15 @@ pub enum Applied {
     UncleanLeaderElected,
     /// The results of proposed ISR changes.
     InSync(InSyncResults),
-    /// Log ends were recorded. Partitions that now have all required reports got a leader.
+    /// Log ends were recorded. A leader was elected for each partition that now has all the reports
+    /// that it needs.
     LogEndsReported,
-    /// Faulty replicas yielded leadership or ISR membership, went offline or recovered.
+    /// The conditions of replicas were recorded. As a result, replicas may have lost leadership,
+    /// left the ISR, gone offline or come back online.
     ReplicasReported,
     /// The broker's impairment was set or cleared.
     ImpairmentSet,
-    /// The broker again leads the partitions whose preferred replica it is.
+    /// The broker is again the leader of the partitions for which it is the preferred replica.
     LeadershipReclaimed,
     /// Partitions have the leaders that an administrator requested.
     LeadersElected,
@@ -89,8 +90,9 @@ pub enum Applied {
 pub struct Registered {
     pub broker: BrokerId,
     pub epoch: BrokerEpoch,
-    /// The broker does not know the incarnation on record: its disk was restored from an older
-    /// copy, and acknowledged writes may be missing.
+    /// Whether the incarnation id recorded in the metadata is missing from the broker's data
+    /// directory. If so, the disk was restored from an older copy, and acknowledged writes may be
+    /// missing.
     pub rolled_back: bool,
     /// The partitions that the broker leads under a new epoch. Empty while it is fenced.
     pub led_partitions: Vec<(PartitionKey, LeaderEpoch)>,

@@ -25,8 +25,8 @@ use super::topic_config::TopicConfig;
 pub const FEATURE_LEVEL: u32 = 8;
 /// The feature level of tiered storage.
 pub const TIER_LEVEL: u32 = 2;
-/// The feature level of consumer groups and of the broker details that a multi-broker cluster
-/// needs.
+/// The feature level that adds consumer groups, and the broker details that a multi-broker cluster
+/// needs, such as listener addresses.
 pub const GROUPS_LEVEL: u32 = 3;
 /// The feature level of replication: fencing, elections and ISR changes.
 pub const REPLICAS_LEVEL: u32 = 4;
@@ -38,7 +38,8 @@ pub const REPAIR_LEVEL: u32 = 6;
 /// The feature level of safe reassignments and leadership transfers. A multi-broker cluster moves
 /// to it automatically once all brokers support it.
 pub const SAFETY_LEVEL: u32 = 7;
-/// The feature level of values that Kafka accepts and earlier brokers reject.
+/// The feature level that allows values which Kafka accepts but earlier Headwater versions reject,
+/// such as long topic names and explicit replica assignments.
 pub const KAFKA_LEVEL: u32 = 8;
 
 /// A change to the metadata. Each command is validated separately and applied atomically.
@@ -46,10 +47,10 @@ pub const KAFKA_LEVEL: u32 = 8;
 pub enum Command {
     /// Forms the cluster. Idempotent.
     FormCluster(FormCluster),
-    /// Registers a broker process, which ends the broker's previous leaderships. A standalone
-    /// broker leads again under the next epoch; otherwise it is fenced until
-    /// [`Command::UnfenceBroker`]. Repeating it with the same incarnation only updates the
-    /// addresses.
+    /// Registers a broker process. The broker stops leading the partitions that it led under its
+    /// previous registration. A standalone broker immediately leads them again under the next
+    /// leader epoch; any other broker is fenced until [`Command::UnfenceBroker`]. Repeating the
+    /// command with the same incarnation only updates the addresses.
     RegisterBroker(RegisterBroker),
     /// Records a running broker's new incarnation id.
     ConfirmIncarnation(ConfirmIncarnation),
@@ -66,9 +67,12 @@ pub enum Command {
     },
     /// Allocates a block of unused producer ids.
     AllocateProducerIds(AllocateProducerIds),
-    /// Bumps a named producer's epoch, which fences the name's previous user, or registers the
-    /// name. A name that is new, was evicted or has exhausted its epochs gets a new id. That fences
-    /// no producer, because partitions compare epochs per id.
+    /// Registers a producer name, or bumps the epoch of a known name, which fences the previous
+    /// producer with that name.
+    ///
+    /// A name that is new, was evicted or has exhausted its epochs gets a new producer id. A new id
+    /// does not fence any earlier producer, because partitions only compare epochs of the same
+    /// producer id.
     InitNamedProducer(InitNamedProducer),
     /// Commits a leader's new tier heads. Each is validated separately; if all are rejected, the
     /// command succeeds without effect.
@@ -93,8 +97,8 @@ pub enum Command {
     /// Creates the internal topic that stores consumer groups. Has no effect if it exists, whatever
     /// its id. No command changes or deletes it.
     CreateGroupsTopic(CreateGroupsTopic),
-    /// Fences a broker whose session has expired: it loses its leaderships and leaves ISRs.
-    /// Idempotent, and has no effect in a single-broker cluster.
+    /// Fences a broker whose session has expired: the broker stops leading partitions and leaves
+    /// the ISRs. Idempotent, and has no effect in a single-broker cluster.
     FenceBroker(Peer),
     /// Unfences a broker that is reachable and has opened its partitions, so that it may lead and
     /// join ISRs. Idempotent.
@@ -116,9 +120,9 @@ pub enum Command {
     /// a few at a time per broker. Once all target replicas are in sync, the others are removed and
     /// the first becomes leader.
     MoveReplicas(MoveReplicas),
-    /// Unclean election: makes a broker the leader of a leaderless partition. Records that it lacks
-    /// are lost. From feature level 7 it may name the current leader, and the other replicas then
-    /// truncate the records that it lacks.
+    /// Unclean election: makes a broker the leader of a leaderless partition. Records that this
+    /// broker does not have are lost. From feature level 7, the command may also name the current
+    /// leader; the other replicas then truncate the records that the leader does not have.
     ElectUncleanLeader {
         partition: PartitionKey,
         /// A current or target replica of the partition.
@@ -127,17 +131,20 @@ pub enum Command {
     /// Reports a broker's log ends for partitions that need them to elect a leader, see
     /// [`super::Partition::last_known`].
     ReportLogEnds(ReportLogEnds),
-    /// A broker reports that it cannot take writes, or that it can again. While it is impaired, it leads only what no other
-    /// replica can, and is in sync only where the ISR would be too small without it.
+    /// Reports that a broker cannot accept writes, or that it has recovered. An impaired broker
+    /// leads a partition only if no other replica can, and stays in an ISR only if the ISR would be
+    /// too small without it.
     SetImpairment {
         /// The reporting broker.
         broker: Peer,
         /// `None` if the broker is healthy.
         impairment: Option<Impairment>,
     },
-    /// Moves leadership back to the broker for the stable partitions whose preferred replica it is.
+    /// Moves leadership back to the broker for each stable partition that has this broker as its
+    /// preferred replica.
     ReclaimLeadership(Peer),
-    /// Sets the rack of a broker. A registration without a rack keeps it.
+    /// Sets the rack of a broker. A later registration that specifies no rack leaves the value
+    /// unchanged.
     SetRack {
         broker: BrokerId,
         rack: String,
@@ -156,9 +163,12 @@ pub enum Command {
     /// Reports the condition of some of a broker's replicas. [`super::Image::repair`] determines
     /// the action for each.
     ReportReplicas(ReportReplicas),
-    /// Like [`Command::MoveReplicas`], with Kafka's rules: the replication factor may change, a
-    /// target may be down, a reordering applies immediately and keeps the leader, and an empty list
-    /// cancels the reassignment.
+    /// Like [`Command::MoveReplicas`], but with Kafka's rules:
+    ///
+    /// - The replication factor may change.
+    /// - A target broker may be down.
+    /// - A change that only reorders the replicas applies immediately and keeps the leader.
+    /// - An empty replica list cancels the reassignment.
     ReassignPartitions(MoveReplicas),
     /// Elects the leader that [`super::Image::election`] picks for each partition, if any.
     ElectLeaders(ElectLeaders),
@@ -259,8 +269,8 @@ pub struct FormCluster {
 pub struct RegisterBroker {
     /// The id of the broker's data directory.
     pub storage: StorageId,
-    /// All incarnation ids from the last confirmed one onwards, oldest first. The last belongs to
-    /// this start.
+    /// All incarnation ids from the last confirmed one onwards, oldest first. The last id was
+    /// generated for this start of the broker.
     pub incarnations: Vec<IncarnationId>,
     /// The broker's stable DNS name.
     pub node_name: String,
@@ -304,8 +314,8 @@ pub struct CreateTopic {
     /// Generated by the proposer.
     pub id: TopicId,
     pub name: TopicName,
-    /// The namespace of bare names. Determines which Kafka names collide, see
-    /// [`TopicName::collides_with`].
+    /// The namespace of unqualified topic names. Determines which names would look the same to
+    /// Kafka clients, see [`TopicName::collides_with`].
     pub default_namespace: String,
     pub partitions: u32,
     /// `None` selects the cluster's default. Ignored if there are assignments.
@@ -336,9 +346,9 @@ pub struct UpdateTopic {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DeleteTopic {
     pub id: TopicId,
-    /// Whether the proposer has a tier, which may hold objects of the topic. The deleted-topic
-    /// marker then stays until [`Command::ConfirmTierDeleted`], as it does if a partition has a
-    /// head.
+    /// Whether the proposer has tiered storage configured, so that the tier may hold objects of the
+    /// topic. If this is set, or if any partition has a tier head, the deleted-topic marker stays
+    /// until [`Command::ConfirmTierDeleted`].
     pub tiered: bool,
 }
 

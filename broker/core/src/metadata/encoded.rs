@@ -17,8 +17,8 @@ impl EncodedCommand {
     ///
     /// # Errors
     /// Fails if the command is too long or cannot be decoded again, or if a broker is too old to
-    /// read it. A command enters the log before the image validates it, and stops every broker that
-    /// cannot read it.
+    /// read it. These checks must happen here: a command enters the log before the image validates
+    /// it, and every broker that cannot read a command in the log has to stop.
     pub fn encode(command: &Command, image: &Image) -> Result<EncodedCommand, Rejected> {
         let required = command.feature_level();
         if !image.supports(required) {

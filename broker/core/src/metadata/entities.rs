@@ -58,8 +58,8 @@ pub enum AdminState {
     /// Leads partitions and accepts new replicas.
     #[default]
     Active,
-    /// Leads only where no other replica can, and accepts new replicas only if there are too few
-    /// other brokers. Its replicas stay in sync.
+    /// The broker leads a partition only if no other replica can, and accepts new replicas only if
+    /// there are too few other brokers. Its replicas stay in sync.
     Drained,
     /// Being decommissioned: drained, and never accepts new replicas. It is retired once it holds
     /// none and is not a voter.
@@ -67,7 +67,7 @@ pub enum AdminState {
 }
 
 impl Broker {
-    /// Whether replicas may move to it.
+    /// Whether replicas may be moved to this broker.
     pub fn accepts_replicas(&self) -> bool {
         !self.fenced && self.admin_state == AdminState::Active && !self.is_impaired()
     }
@@ -102,7 +102,8 @@ pub struct Topic {
     pub name: TopicName,
     /// The settings that override the defaults.
     pub config: TopicConfig,
-    /// Replicas of each partition. If reassignments have made the partitions differ, the smallest number.
+    /// Number of replicas per partition. If reassignments have given the partitions different
+    /// replica counts, this is the smallest count.
     pub replication_factor: u32,
     /// Whether the default minimum ISR is two rather than one, see [`Topic::min_in_sync`].
     pub default_min_in_sync_is_two: bool,
@@ -129,10 +130,11 @@ impl Topic {
         self.replication_factor == factor && self.partitions.iter().all(matches_factor)
     }
 
-    /// Returns the minimum ISR size for committing records. The default is two with three or more
-    /// replicas, and otherwise one. While replicas are being added, the old default applies until
-    /// every partition has two in sync. A minimum set by a Kafka client is capped at the
-    /// replication factor.
+    /// Returns the minimum ISR size for committing records.
+    ///
+    /// The default is two for a topic with three or more replicas, and otherwise one. While the
+    /// replication factor is being raised, the default stays at one until every partition has two
+    /// in-sync replicas. A minimum set by a Kafka client is capped at the replication factor.
     pub fn min_in_sync(&self) -> u32 {
         let default_min = 1 + u32::from(self.default_min_in_sync_is_two);
         let min = self.config.min_in_sync_replicas.unwrap_or(default_min);
@@ -143,8 +145,9 @@ impl Topic {
         }
     }
 
-    /// Updates the eligible replicas after the minimum ISR may have changed. Where the ISR now
-    /// suffices, records get committed that former members lack.
+    /// Updates each partition's eligible leader replicas after the minimum ISR size may have
+    /// changed. If an ISR now meets the minimum, the leader can commit records that former ISR
+    /// members do not have, so those replicas are no longer eligible.
     pub(super) fn apply_min_in_sync(&mut self) {
         let min_in_sync = self.min_in_sync();
         for partition in &mut self.partitions {
@@ -179,19 +182,23 @@ pub struct Partition {
     /// In-sync replicas, sorted by id. The last member stays even if it is not live, because it has
     /// all committed records.
     pub isr: Vec<BrokerId>,
-    /// Eligible leader replicas, sorted by id. They left the ISR while it was too small to commit,
-    /// so each has all committed records and may lead if no in-sync replica is live.
+    /// Eligible leader replicas (ELR), sorted by id. These replicas left the ISR while the ISR was
+    /// too small to commit records, so each still has all committed records and may lead if no
+    /// in-sync replica is live.
     pub eligible: Vec<BrokerId>,
     /// Replicas whose logs are damaged or cannot be opened, sorted by id. They cannot join the ISR
     /// until their brokers bring them online.
     pub offline: Vec<BrokerId>,
-    /// Replicas that had all committed records until their disks may have lost some, with their
-    /// reported log ends. An end is `None` after each broker start until reported. If no replica is
-    /// known to be complete, the longest log leads, once these and all other live replicas have
-    /// reported.
+    /// Replicas that had all committed records until their disks may have lost writes, with the log
+    /// end that each has reported. The log end is reset to `None` whenever the replica's broker
+    /// starts, until the broker reports it again.
+    ///
+    /// If no replica is known to have all committed records, the election waits until these
+    /// replicas and all other live replicas have reported, and then picks the replica with the
+    /// longest log.
     pub last_known: BTreeMap<BrokerId, Option<LogEnd>>,
-    /// The last leader epoch that began without some previously committed records, or 0 if none
-    /// did.
+    /// The latest leader epoch whose leader was missing previously committed records when it took
+    /// over, or 0 if that has never happened.
     pub loss_epoch: LeaderEpoch,
     /// The partition epoch. Bumped on every change of leader, replicas or ISR, and when a replica's
     /// broker is fenced, registers or is unfenced.
@@ -211,8 +218,8 @@ impl Partition {
     }
 }
 
-/// The end of a replica's log. Of two replicas, the one with the greater end has all committed
-/// records of the other.
+/// The end of a replica's log. If one replica's `LogEnd` is greater than another's, the first
+/// replica has all committed records that the second has.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LogEnd {
     /// The last leader epoch in the log, or `None` if nothing was ever written.
@@ -235,10 +242,9 @@ impl LogEnd {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DeletedTopic {
     pub name: TopicName,
-    /// The topic's partition count.
     pub partitions: u32,
-    /// Brokers that have not yet confirmed the removal of their replicas. Empty only while
-    /// `tiered`.
+    /// Brokers that have not yet confirmed the removal of their replicas. Can be empty only if
+    /// `tiered` is set, because the marker is otherwise dropped.
     pub brokers: BTreeSet<BrokerId>,
     /// Whether the tier may still hold objects.
     pub tiered: bool,
@@ -252,7 +258,8 @@ pub struct NamedProducer {
     pub id: ProducerId,
     /// The latest epoch.
     pub epoch: i16,
-    /// Unix time in milliseconds of the last epoch request, or 0 if that was below feature level 3.
+    /// Unix time in milliseconds at which the producer last requested an epoch, or 0 if the cluster
+    /// was below feature level 3 at the time.
     pub last_used_ms: i64,
 }
 
@@ -261,6 +268,7 @@ pub struct NamedProducer {
 pub struct TopicDefaults {
     /// Partition count of a topic that is created without one.
     pub partitions: u32,
-    /// All settings that the proposer knows. Absent ones follow each broker's own configuration.
+    /// Default values for all topic settings that the proposing broker knows. For a setting that is
+    /// absent, each broker uses its local configuration.
     pub config: TopicConfig,
 }

@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 
 use super::rejected::Rejected;
 
-/// The action of a failed sync.
+/// The `action` of a [`MetadataError::Io`] for a failed sync.
 const SYNC: &str = "sync";
 
-/// The action of creating a replacement file. If it fails, nothing has been written yet.
+/// The `action` of a [`MetadataError::Io`] for a failure to create a replacement file. Nothing has
+/// been written at that point, so the error is not fatal.
 pub(super) const CREATE: &str = "create";
 
 /// A failure to read or write the metadata or the identity.

@@ -33,8 +33,9 @@ const REMEDY: &str = "the owner of this data is unknown, so the broker does not 
                       the file from a copy of this data directory, or keep the directory for \
                       rescue and start with an empty one";
 
-/// The state in which the data directory was found. Except for `created` and `clean`, every start
-/// reports it again until a registration is confirmed.
+/// The state in which the data directory was found at startup. All fields other than
+/// `newly_created` and `clean_shutdown` are reported again at every start, until a registration is
+/// confirmed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StartupState {
     /// The directory was empty.
@@ -94,7 +95,7 @@ struct State {
     /// The host's boot id at the last confirmed registration. Empty if there was none or the id is
     /// unknown.
     boot_id: String,
-    /// From the last confirmed one onwards, oldest first.
+    /// Incarnation ids from the last confirmed one onwards, oldest first.
     incarnations: Vec<IncarnationId>,
     last_wall_ms: Option<i64>,
     clean: bool,
@@ -182,8 +183,9 @@ impl Identity {
         })
     }
 
-    /// Checks the journal for lost frames after a host crash. Must run before the registration,
-    /// which must precede the journal replay: afterwards nothing shows that logs have lost records.
+    /// Checks the journal for lost frames after a host crash. Must run before the broker registers,
+    /// and the broker must register before it replays the journal, because the replay removes all
+    /// evidence that logs have lost records.
     pub fn check_journal(&mut self) -> Result<(), LogError> {
         if self.startup_state.lost_writes() == LostWrites::Unsynced {
             self.startup_state.journal_damaged = Journal::has_lost_frames(&*self.disk)?;
@@ -269,8 +271,9 @@ impl Identity {
     ) -> Result<(), MetadataError> {
         let mut state = self.state.clone();
         if state.incarnations.len() >= INCARNATIONS_MAX {
-            // The metadata holds either one from just before the quorum was lost or one of the
-            // newest. If it held the one dropped here, the disk would count as rolled back, which
+            // The incarnation recorded in the metadata is either one of the oldest, from just
+            // before the quorum was lost, or one of the newest, so drop one from the middle. If the
+            // dropped id is the recorded one after all, the disk is treated as rolled back, which
             // is safe.
             state.incarnations.remove(INCARNATIONS_MAX / 2);
         }
@@ -280,15 +283,16 @@ impl Identity {
         self.replace(state)
     }
 
-    /// Drops the incarnations before one that the metadata has durably recorded, so that repeated
-    /// failed starts do not accumulate them. The startup state is kept.
+    /// Drops all incarnations older than `incarnation`, which the metadata must have durably
+    /// recorded. This keeps repeated failed starts from accumulating ids. The startup state is
+    /// kept.
     ///
     /// # Errors
     /// As [`Identity::begin_incarnation`].
     pub fn prune_incarnations(&mut self, incarnation: IncarnationId) -> Result<(), MetadataError> {
         let before = self.incarnations_before(incarnation);
-        // After a successful start there is only one earlier incarnation, and the confirmation
-        // drops it.
+        // If the previous start succeeded, there is only one older incarnation. It is dropped when
+        // the registration is confirmed, so no write is needed here.
         if before <= 1 {
             return Ok(());
         }
@@ -297,7 +301,7 @@ impl Identity {
         self.replace(state)
     }
 
-    /// Returns the number of recorded incarnations before this one.
+    /// Returns the number of recorded incarnations that are older than `incarnation`.
     fn incarnations_before(&self, incarnation: IncarnationId) -> usize {
         let mut recorded = self.state.incarnations.iter();
         recorded
@@ -305,9 +309,9 @@ impl Identity {
             .expect("only recorded incarnations are confirmed")
     }
 
-    /// Completes a registration that the metadata has accepted. Drops earlier incarnations and the
-    /// evidence for the startup state, including the old boot id and the poison marker. The caller
-    /// must have acted on the startup state before.
+    /// Completes a registration that the metadata has accepted. Drops older incarnations, and
+    /// clears the data from which the startup state is derived, including the old boot id and the
+    /// poison marker. The caller must therefore have acted on the startup state already.
     ///
     /// # Errors
     /// [`MetadataError::Damaged`] if the directory belongs to another broker.

@@ -49,13 +49,14 @@ pub struct Image {
     pub(super) feature_level: u32,
     pub(super) cluster: Option<Cluster>,
     pub(super) brokers: BTreeMap<BrokerId, Broker>,
-    /// Permanently removed brokers, by data directory.
+    /// Ids of permanently removed brokers, keyed by the id of their data directory.
     pub(super) retired: BTreeMap<StorageId, BrokerId>,
     pub(super) topics: BTreeMap<TopicName, Arc<Topic>>,
-    /// Kept out of `topics`, so that lookups by name and listings do not return it.
+    /// The internal topic that stores consumer groups. It is kept out of `topics`, so that lookups
+    /// by name and listings do not return it.
     pub(super) groups_topic: Option<Arc<Topic>>,
     pub(super) topic_defaults: Option<TopicDefaults>,
-    /// Index of `topics` by id.
+    /// Maps the id of each topic in `topics` to its name.
     pub(super) names: BTreeMap<TopicId, TopicName>,
     pub(super) deleted_topics: BTreeMap<TopicId, DeletedTopic>,
     pub(super) named_producers: Arc<BTreeMap<ProducerName, NamedProducer>>,
@@ -176,8 +177,8 @@ impl Image {
         self.feature_level >= level || self.brokers().all(|it| it.feature_level_max >= level)
     }
 
-    /// Whether all brokers at the current feature level can read this name. Holds for every
-    /// existing topic.
+    /// Whether the current feature level allows this topic name. Long names need `KAFKA_LEVEL`,
+    /// because older brokers cannot read them. Always true for the name of an existing topic.
     pub fn can_store(&self, name: &TopicName) -> bool {
         !name.is_long() || self.feature_level >= KAFKA_LEVEL
     }
@@ -201,7 +202,8 @@ impl Image {
         self.retired.get(&storage).copied()
     }
 
-    /// Whether an id was assigned, or skipped by a recovery, and no longer belongs to a broker.
+    /// Whether the id can no longer be used: it belonged to a broker that has been removed, or a
+    /// quorum recovery skipped it.
     pub fn is_retired(&self, id: BrokerId) -> bool {
         id < self.next_broker && !self.brokers.contains_key(&id)
     }
@@ -350,7 +352,8 @@ impl Image {
         }
     }
 
-    /// The level never decreases, because state accepted at a level stays in the image.
+    /// Raises the feature level. It is never lowered, because the image may already hold state that
+    /// a lower level cannot represent.
     fn raise_feature_level(&mut self, level: u32) -> Result<Applied, Rejected> {
         if level <= self.feature_level {
             return Ok(Applied::NoChange);

@@ -2,16 +2,17 @@
 
 use std::fmt;
 
-/// The reason a live broker should not lead. The broker reports it itself, see [`crate::monitor`].
+/// The reason why a live broker should not lead partitions. Each broker reports its own impairment,
+/// see [`crate::monitor`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Impairment {
-    /// The disk guard rejects new records.
+    /// The disk is nearly full, so the broker rejects new records.
     DiskFull,
     /// A write or an fsync hangs.
     DiskStalled,
     /// The broker's records do not reach its followers.
     Replication,
-    /// The fault has ended. The broker may join ISRs, but does not get its leaderships back yet.
+    /// The fault has ended. The broker may join ISRs, but leadership is not moved back to it yet.
     Recovering,
 }
 

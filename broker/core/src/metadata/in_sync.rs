@@ -25,9 +25,9 @@ pub struct InSyncChange {
     pub partition_epoch: u32,
     /// The ISR members other than the leader.
     pub in_sync: Vec<Peer>,
-    /// If set, the leader resigns instead, because it lacks records that this follower holds. It
-    /// leaves the ISR and does not stay eligible. The follower leads unless another replica is in
-    /// sync or eligible.
+    /// If set, the leader resigns instead of changing the ISR, because this follower holds records
+    /// that the leader is missing. The leader leaves the ISR and does not become an eligible leader
+    /// replica. The follower becomes the leader, unless another replica is in sync or eligible.
     pub resign_in_favor_of: Option<Peer>,
 }
 

@@ -1,8 +1,9 @@
 //! A topic's settings under Kafka's names.
 //!
-//! The native settings of a [`TopicConfig`] always stay within their ranges, so that every client can write back what it
-//! has read. A value that they cannot hold exactly is clamped there, and kept as given in [`KafkaValues`]. So are the
-//! values of keys without a native setting.
+//! The native (Headwater) settings of a [`TopicConfig`] always stay within their valid ranges, so
+//! that every client can write back what it has read. If a native setting cannot hold a Kafka value
+//! exactly, the setting gets the nearest valid value and the original is kept in [`KafkaValues`].
+//! `KafkaValues` also holds the values of Kafka keys that have no native setting.
 
 mod keys;
 mod syntax;
@@ -23,7 +24,8 @@ use crate::limits::{KAFKA_VALUE_BYTES_MAX, KAFKA_VALUE_BYTES_SHORT};
 
 const MIN_IN_SYNC: &str = "min.insync.replicas";
 
-/// Values that would break a guarantee, with the reason and the remedy.
+/// Values that are rejected because they would break one of Headwater's guarantees, as
+/// `(key, value, reason and remedy)`.
 const UNSUPPORTED: [(&str, &str, &str); 2] = [
     (
         "message.timestamp.type",
@@ -44,7 +46,7 @@ const UNSUPPORTED: [(&str, &str, &str); 2] = [
 pub struct KafkaConfigError {
     /// The key as it was given.
     pub key: String,
-    /// The error and its remedy, phrased to follow the key.
+    /// The error and its remedy, worded so that it forms a sentence when appended to the key.
     pub problem: String,
 }
 
@@ -66,7 +68,7 @@ impl KafkaValues {
     /// The name that selects these values in [`TopicConfig::copy_settings`].
     pub const NAME: &str = "kafka";
 
-    /// Validates persisted values. Returns the first invalid key.
+    /// Validates persisted values. Fails with the name of the first invalid key.
     pub(super) fn read(stored: BTreeMap<String, String>) -> Result<KafkaValues, String> {
         let read = |(name, value): (String, String)| {
             let key = KafkaKey::find(&name);
@@ -85,7 +87,7 @@ impl KafkaValues {
         self.0.is_empty()
     }
 
-    /// The total size of the values that count against the cluster's limit.
+    /// Returns the total size of the long values, which count against the cluster-wide limit.
     pub(super) fn long_bytes(&self) -> usize {
         self.0
             .values()
@@ -94,7 +96,8 @@ impl KafkaValues {
             .sum()
     }
 
-    /// Drops the Kafka values of native settings that were set by their own names.
+    /// Drops the Kafka values that correspond to the native settings in `names`. Called when those
+    /// settings are set by their native names.
     pub(super) fn remove_for_settings(&mut self, names: &[&str]) {
         let named = TOPIC_SETTINGS.iter().filter(|it| names.contains(&it.name));
         for name in named.filter_map(|setting| setting.kafka) {
@@ -102,12 +105,15 @@ impl KafkaValues {
         }
     }
 
-    /// Whether the minimum ISR is capped at the replication factor, as in Kafka. A native minimum may not exceed it.
+    /// Whether the minimum ISR was set through Kafka's key. Such a value may exceed the replication
+    /// factor and is then capped, as in Kafka. A minimum set through the native setting is not
+    /// allowed to exceed the replication factor.
     pub(super) fn caps_min_in_sync(&self) -> bool {
         self.0.contains_key(MIN_IN_SYNC)
     }
 
-    /// Whether the topic has a flush interval. Syncing every batch satisfies any interval.
+    /// Whether the topic sets `flush.messages` or `flush.ms`. These are implemented by syncing
+    /// every batch, which satisfies any flush interval.
     pub(super) fn requires_fsync(&self) -> bool {
         self.limit("flush.messages").is_some() || self.limit("flush.ms").is_some()
     }
@@ -137,14 +143,16 @@ impl KafkaValues {
         self.0.get(name)?.parse().ok()
     }
 
-    /// The largest number means no limit.
+    /// Returns the value of a key that is a limit, or `None` if it is unset or `i64::MAX`, which
+    /// means no limit.
     fn limit(&self, name: &str) -> Option<u64> {
         self.number(name).filter(|it| *it < i64::MAX as u64)
     }
 }
 
 impl TopicConfig {
-    /// The value of a key as Kafka prints it, if this configuration sets it.
+    /// Returns the value of a key, formatted as Kafka formats it, or `None` if this configuration
+    /// does not set it.
     pub fn kafka_value(&self, key: &KafkaKey) -> Option<String> {
         self.kafka
             .0
@@ -182,7 +190,8 @@ impl TopicConfig {
             let number = clamp(setting, &value);
             self.set(setting, number)
                 .expect("a clamped number is a value of its setting");
-            // Any higher minimum may exceed the replication factor later.
+            // A `min.insync.replicas` above 1 is always kept as a Kafka value too. It may later
+            // exceed the replication factor, and the Kafka value is what causes it to be capped.
             is_exact = print(setting, number) == value && (name != MIN_IN_SYNC || number == 1);
         }
         if is_exact {
@@ -193,7 +202,7 @@ impl TopicConfig {
         Ok(())
     }
 
-    /// Returns a key to its default. As in Kafka, an unknown key is ignored.
+    /// Resets a key to its default. As in Kafka, an unknown key is ignored.
     pub fn delete_kafka(&mut self, name: &str) {
         self.kafka.0.remove(name);
         if let Some(setting) = KafkaKey::find(name).and_then(KafkaKey::setting) {
@@ -201,7 +210,7 @@ impl TopicConfig {
         }
     }
 
-    /// Adds the items that a list lacks.
+    /// Appends to a list-valued key the items that it does not contain yet.
     ///
     /// # Errors
     /// If the key is not a list, or the result is invalid.
@@ -255,8 +264,9 @@ impl TopicConfig {
         }
     }
 
-    /// Drops the Kafka values that brokers below feature level 8 accept without storing them. Clients that set only those
-    /// keep working during an upgrade.
+    /// Drops the Kafka values that brokers below feature level 8 accept but do not store. Storing
+    /// them would require level 8, so dropping them lets clients that set only such values keep
+    /// working during an upgrade.
     pub fn drop_redundant_kafka_values(&mut self) {
         self.kafka.0.retain(|name, value| {
             let key = KafkaKey::find(name).expect("only known keys are kept");
@@ -277,7 +287,8 @@ fn split(items: &str) -> impl Iterator<Item = &str> {
     items.trim_end_matches(',').split(',')
 }
 
-/// Returns the native number for a normalized value. Retention is never shortened.
+/// Converts a normalized Kafka value to the nearest valid value of the native setting. A retention
+/// time above the maximum becomes unlimited, so that retention is never shortened.
 fn clamp(setting: &Setting, value: &str) -> i64 {
     let (min, max, _) = allowed(setting, u32::MAX);
     match (setting.form, value.parse::<u64>()) {
@@ -285,7 +296,7 @@ fn clamp(setting: &Setting, value: &str) -> i64 {
         (Form::Choice(_), _) => match (value.contains("compact"), value.contains("delete")) {
             (false, true) => CleanupPolicy::Delete.number(),
             (true, true) => CleanupPolicy::CompactAndDelete.number(),
-            // An empty list keeps everything too.
+            // An empty policy list deletes nothing, so it is treated like `compact`.
             (_, false) => CleanupPolicy::Compact.number(),
         },
         (Form::TimeOrForever(..), Ok(ms)) if ms > max => -1,
@@ -294,11 +305,11 @@ fn clamp(setting: &Setting, value: &str) -> i64 {
     }
 }
 
-/// A native number as Kafka prints it.
+/// Formats the value of a native setting as Kafka formats it.
 fn print(setting: &Setting, number: i64) -> String {
     match setting.form {
         Form::Choice(_) => setting.form.format_plain(number).replace("_and_", ","),
-        // Kafka's number for local copies that are kept as long as the records.
+        // In Kafka, -2 means that local retention is the same as the topic's overall retention.
         _ if number == -1 && setting.name.starts_with("local_retention") => "-2".to_owned(),
         form => form.format_plain(number),
     }

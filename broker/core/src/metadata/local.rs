@@ -42,8 +42,9 @@ impl LocalBackend {
     }
 
     /// Creates metadata that starts with `image`, such as one from [`Image::restored`]. This is the
-    /// last step of a restore, so the image's partitions should already be on disk. Without it,
-    /// [`LocalBackend::open`] rejects a directory that contains partitions.
+    /// last step of a restore, so the image's partitions should already be on disk. Until this step
+    /// has run, [`LocalBackend::open`] rejects the directory, because it contains partitions but no
+    /// metadata.
     ///
     /// # Errors
     /// [`MetadataError::Exists`] if there is metadata, even if incomplete.
@@ -87,9 +88,11 @@ impl LocalBackend {
         Ok(C::response(applied))
     }
 
-    /// Proposes commands in order, validating each separately, with one sync for all. On `Ok`, the
-    /// accepted ones are durable. After an error none counts as accepted, though the next open may
-    /// find them. The backend then accepts no more commands, unless the disk was full.
+    /// Proposes commands in order, validates each separately, and syncs them together.
+    ///
+    /// On `Ok`, the accepted commands are durable. After an error, the caller must treat all
+    /// commands as failed, although they may still be found in the log when it is next opened. The
+    /// backend then accepts no more commands, unless the error was a full disk.
     pub fn propose_all(
         &mut self,
         commands: &[Command],
@@ -116,7 +119,8 @@ impl LocalBackend {
             self.image = Arc::new(image);
             if self.log.needs_compaction() {
                 let snapshot = encode_image(&self.image);
-                // These commands are durable. The next call reports the failure.
+                // The commands are already durable, so this call still succeeds. The next call
+                // reports the compaction failure.
                 if let Err(error) = self.log.compact(self.image.revision().0, &snapshot, &[]) {
                     tracing::error!(%error, "compacting the metadata log has failed");
                 }

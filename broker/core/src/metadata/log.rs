@@ -45,7 +45,7 @@ pub struct MetadataReport {
     pub replayed: u64,
     /// Bytes truncated above the sync mark: an incomplete write that was never acknowledged.
     pub truncated_bytes: u64,
-    /// The truncated bytes that were not zero.
+    /// Number of the truncated bytes that were not zero.
     pub truncated_nonzero_bytes: u64,
     /// One of the mark's two slots was unreadable, and the other was used.
     pub mark_slot_lost: bool,
@@ -106,7 +106,8 @@ impl EntryLog {
         let (mark, state) = MarkFile::open(disk.as_ref(), Path::new(MARK))?;
         match state {
             MarkState::None if !has_log => Ok(None),
-            // The first mark is written before the log, and the process stopped in between.
+            // The first sync mark is written before the log is created. The process stopped between
+            // the two steps, so there is no metadata yet.
             MarkState::Some { mark: first, .. } if !has_log && first.generation == 0 => Ok(None),
             MarkState::None => {
                 let detail = "neither slot of the sync mark can be read";
@@ -238,8 +239,8 @@ impl EntryLog {
     }
 
     /// Appends consecutively numbered entries with one sync. On `Ok` they are durable. After an
-    /// error, only the next open shows whether they are, and the log accepts no more writes unless
-    /// the disk was full.
+    /// error, it is unknown whether they are durable until the log is next opened, and the log
+    /// accepts no more writes unless the error was a full disk.
     pub(crate) fn append(&mut self, entries: &[(u64, Vec<u8>)]) -> Result<(), MetadataError> {
         self.check_usable()?;
         let (mut frames, start) = (Vec::new(), self.end());
@@ -251,7 +252,8 @@ impl EntryLog {
             self.failed = !is_full(&error) || roll_back().is_err();
             return Err(MetadataError::io("write", path)(error));
         }
-        // Never retry: a later sync could succeed even though the data is lost.
+        // The log counts as failed until both syncs succeed. A failed sync is never retried,
+        // because a later sync could succeed even though the data is lost.
         self.failed = true;
         self.file.sync().map_err(MetadataError::io("sync", path))?;
         self.mark
@@ -261,8 +263,8 @@ impl EntryLog {
         Ok(())
     }
 
-    /// Durably removes all entries except the first `len`. The mark moves back first, because
-    /// nothing below it may be missing.
+    /// Durably removes all entries except the first `len`. The sync mark is moved back before the
+    /// file is truncated, because recovery treats missing data below the mark as damage.
     pub(crate) fn truncate(&mut self, len: usize) -> Result<(), MetadataError> {
         self.check_usable()?;
         self.ends.truncate(len);

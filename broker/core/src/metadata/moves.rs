@@ -16,8 +16,9 @@ pub struct MoveReplicas {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReplicaMove {
     pub partition: PartitionKey,
-    /// As many as before, the preferred leader first. An empty list cancels the move in progress
-    /// and keeps the replicas that are complete.
+    /// The target replicas, the preferred leader first. Their number must equal the partition's
+    /// current replica count. An empty list cancels the move in progress and keeps the replicas
+    /// that have all records.
     pub replicas: Vec<BrokerId>,
 }
 

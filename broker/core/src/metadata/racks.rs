@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use super::Image;
 use crate::ids::BrokerId;
 
-/// The rack of each broker. A broker without one counts as a rack of its own.
+/// The rack of each broker. A broker without a rack is treated as the only broker in a separate
+/// rack.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Racks(pub(crate) BTreeMap<BrokerId, String>);
 
@@ -36,8 +37,9 @@ impl Racks {
         ranked.into_iter().map(|(_, broker)| broker).collect()
     }
 
-    /// Picks the broker for another replica next to `others`. `load` has the candidates and their
-    /// replica counts. Prefers the rack with the fewest of `others`, then the least loaded broker.
+    /// Picks the broker for a new replica of a partition whose existing replicas are on `others`.
+    /// `load` maps each candidate broker to its replica count. Prefers the rack that contains the
+    /// fewest of `others`, then the least loaded broker.
     pub(crate) fn best_host(
         &self,
         load: &BTreeMap<BrokerId, usize>,

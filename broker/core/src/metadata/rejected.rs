@@ -60,7 +60,8 @@ pub enum Rejected {
         /// Number of available brokers.
         brokers: usize,
     },
-    /// A broker cannot be removed, because too few would remain for the replicas of some topics.
+    /// A broker cannot be decommissioned, because the remaining brokers would be too few to hold
+    /// the replicas of some topics.
     #[error(
         "broker {broker} cannot leave: too few live brokers would be left for the replicas of {topics}; add a broker, or \
          lower their replication factor"
@@ -161,7 +162,7 @@ pub enum Rejected {
         /// The highest level that all brokers support.
         known: u32,
     },
-    /// The cluster whose tier was to be adopted is not the one this cluster was restored from.
+    /// The command adopts the tier of a cluster that this cluster was not restored from.
     #[error("this cluster was not restored from cluster {cluster}; name the one it comes from")]
     NotRestoredFrom { cluster: ClusterId },
 }

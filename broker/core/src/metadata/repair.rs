@@ -20,19 +20,22 @@ pub enum Condition {
     Healthy,
     /// Some synced records cannot be read.
     Damaged,
-    /// The log could not be opened. Its files are never discarded, because the cause may be harmless.
+    /// The log could not be opened. Its files are never discarded, because the data may be intact
+    /// and the cause harmless.
     Unopened,
 }
 
 /// The next step for a replica, see [`super::Image::repair`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Repair {
-    /// Report the condition. Another replica then leads, and this one stays in the ISR.
+    /// Report the replica's health to the quorum. Another replica then becomes the leader, and this
+    /// one stays in the ISR.
     YieldLeadership,
-    /// Report the condition. The replica then leaves the ISR, and another one leads.
+    /// Report the replica's health to the quorum. The replica then leaves the ISR, and another one
+    /// becomes the leader.
     TakeOffline,
     /// Delete the replica's files and open an empty log, which replicates from the leader.
     Discard,
-    /// Report the condition. The replica may then rejoin the ISR.
+    /// Report the replica's health to the quorum. The replica may then rejoin the ISR.
     BringOnline,
 }

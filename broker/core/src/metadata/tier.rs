@@ -92,7 +92,7 @@ impl fmt::Display for OptionalNumber {
 pub struct RestoredFrom {
     /// The cluster that wrote the snapshot.
     pub cluster: ClusterId,
-    /// Whether this cluster now owns the source's objects and may delete them. Until then it only
-    /// reads them.
+    /// Whether this cluster has taken ownership of the source cluster's objects and may delete
+    /// them. Until then it only reads them.
     pub adopted: bool,
 }

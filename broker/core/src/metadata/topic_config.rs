@@ -24,9 +24,11 @@ pub enum CleanupPolicy {
     /// Retention removes old records.
     #[default]
     Delete,
-    /// Retention removes nothing, because the newest record of each key matters regardless of age.
+    /// Retention removes nothing, because the newest record of each key must be kept regardless of
+    /// its age.
     Compact,
-    /// Retention removes old records. Among the rest, the newest of each key matters.
+    /// Retention removes old records. Of the remaining records, only the newest of each key needs
+    /// to be kept.
     CompactAndDelete,
 }
 
@@ -55,7 +57,8 @@ macro_rules! configs {
         #[derive(Clone, PartialEq, Eq, Debug, Default)]
         pub struct TopicConfig {
             $(#[doc = $help] pub $name: Option<$type>,)*
-            /// Values from Kafka clients that the other fields do not hold exactly.
+            /// Settings given by Kafka clients, kept as they were sent because the other fields
+            /// cannot represent them exactly.
             pub kafka: KafkaValues,
         }
 
@@ -87,8 +90,11 @@ macro_rules! configs {
                 Ok(())
             }
 
-            /// Copies the named settings from `from`; those absent there return to their defaults.
-            /// A named setting loses its Kafka value, unless [`KafkaValues::NAME`] is named too.
+            /// Copies the settings listed in `names` from `from`. A listed setting that is unset in
+            /// `from` returns to its default.
+            ///
+            /// If `names` contains [`KafkaValues::NAME`], all Kafka values are copied too.
+            /// Otherwise the Kafka values of the listed settings are removed.
             pub fn copy_settings(&mut self, names: &[&str], from: &TopicConfig) {
                 $(if names.contains(&stringify!($name)) {
                     self.$name = from.$name;
@@ -255,8 +261,9 @@ pub struct ConfigError {
 /// Returns a setting's minimum, maximum and a suffix for the error message, for a topic with this
 /// many replicas.
 ///
-/// The range is wider than that of the broker-wide defaults, because clients send the largest
-/// number to mean no limit. It excludes 0 where a client would not mean to delete everything.
+/// The range is wider than the one allowed for the broker-wide defaults, because clients send the
+/// largest possible number to mean no limit. A retention of 0 is excluded: it would delete
+/// everything, which a client is unlikely to intend.
 pub(super) fn allowed(setting: &Setting, replicas: u32) -> (u64, u64, &'static str) {
     const NUMBER_MAX: u64 = i64::MAX as u64;
     let (min, max) = setting.form.range();

@@ -2,7 +2,8 @@ use super::*;
 use crate::metadata::testing::{cluster, create, peer, topic_id};
 use crate::metadata::{ChangeInSync, InSyncChange, Partition};
 
-/// Broker 1 and its monitor, in a cluster of three with one partition that it leads.
+/// Broker 1 and its monitor, in a cluster of three brokers with one partition, which broker 1
+/// leads.
 struct Harness {
     image: Image,
     monitor: Monitor,

@@ -10,13 +10,15 @@ use crate::ids::BrokerId;
 #[derive(Default)]
 struct LeadershipGraph {
     leader_counts: BTreeMap<BrokerId, usize>,
-    /// For each `(leader, follower)` pair, the layout indexes of the partitions that they share.
+    /// For each `(leader, follower)` pair of brokers, the indexes in the layout of the partitions
+    /// with that preferred leader and that follower.
     shared: BTreeMap<(BrokerId, BrokerId), BTreeSet<usize>>,
 }
 
 impl Layout {
-    /// Spreads leaderships as evenly as the replicas allow. A broker transfers one, possibly
-    /// through a chain of other brokers, as long as the recipient has at least two fewer.
+    /// Spreads preferred leaders as evenly as the replica placement allows. The busiest broker
+    /// repeatedly transfers leadership of one partition to a broker that leads at least two fewer.
+    /// If the two share no partition, the transfer goes through a chain of other brokers.
     pub(super) fn balance_leaders(&mut self) {
         let mut graph = LeadershipGraph::default();
         graph
@@ -36,8 +38,8 @@ impl Layout {
                 return;
             };
             let Some(path) = graph.transfer_path(busiest) else {
-                // Every broker reachable from it leads about as many, so none of them can transfer
-                // either.
+                // Every broker reachable from `busiest` leads at most one partition fewer, so no
+                // transfer would improve the balance.
                 exhausted.insert(busiest);
                 continue;
             };
@@ -53,8 +55,9 @@ impl Layout {
         }
     }
 
-    /// Adds a partition to its preferred leader's entries, or removes it. Drained and down brokers
-    /// are skipped, since they get their leaderships back later.
+    /// Adds a partition to the graph under its preferred leader, or removes it. Drained and down
+    /// brokers are left out of the graph, because they will lead their partitions again when they
+    /// return.
     fn update_graph(&self, graph: &mut LeadershipGraph, index: usize, add: bool) {
         let Some([leader, others @ ..]) = self.partitions.get(index).map(|p| &*p.replicas) else {
             return;
@@ -75,8 +78,9 @@ impl Layout {
 }
 
 impl LeadershipGraph {
-    /// Returns the shortest chain of transfers from a broker to one that leads at least two fewer,
-    /// as partitions with their new leaders.
+    /// Returns the shortest chain of leadership transfers from `from` to a broker that leads at
+    /// least two fewer partitions. Each element is a partition's index in the layout and its new
+    /// leader.
     fn transfer_path(&self, from: BrokerId) -> Option<Vec<(usize, BrokerId)>> {
         let count = |id: &BrokerId| self.leader_counts.get(id).copied().unwrap_or(0);
         let mut predecessors: BTreeMap<BrokerId, (BrokerId, usize)> = BTreeMap::new();

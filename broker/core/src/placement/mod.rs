@@ -29,10 +29,11 @@ struct Layout {
     hosts: BTreeSet<BrokerId>,
     /// Spreading a partition over racks takes priority over balancing load.
     racks: Racks,
-    /// Number of remaining brokers, whether or not they accept replicas.
+    /// Number of brokers that are not being decommissioned, whether or not they currently accept
+    /// replicas.
     brokers: usize,
-    /// Sorted by partition index, then topic, so that moves are spread over many topics and no
-    /// topic's load ends up on one broker.
+    /// Sorted by partition index, then by topic. The planner scans in this order, so its moves are
+    /// spread over many topics, and no single topic's load ends up on one broker.
     partitions: Vec<PartitionLayout>,
     /// Whether to transfer leadership to the preferred replicas immediately.
     elect_preferred: bool,
@@ -44,7 +45,8 @@ struct PartitionLayout {
     key: PartitionKey,
     /// The preferred leader comes first.
     replicas: Vec<BrokerId>,
-    /// Whether the replica count tracks the number of brokers, up to a limit.
+    /// Whether the replica count follows the number of brokers, up to a limit. True only for the
+    /// groups topic.
     scales_with_brokers: bool,
 }
 
@@ -79,8 +81,8 @@ impl Layout {
     }
 
     /// Spreads replicas and leaders evenly over the brokers that accept replicas. Moves only
-    /// replicas that needlessly share a rack or are on an overloaded broker. Drained and down
-    /// brokers keep theirs.
+    /// replicas that needlessly share a rack or are on an overloaded broker. Replicas on drained or
+    /// down brokers are not moved.
     fn balance(&mut self) {
         self.spread_over_racks();
         self.balance_replicas();
@@ -88,8 +90,9 @@ impl Layout {
         self.elect_preferred = true;
     }
 
-    /// Returns the moves that reach this layout. If only the leader differs from the preferred one,
-    /// the move changes just the leader.
+    /// Returns the moves that turn the placement in `image` into this layout. With
+    /// `elect_preferred`, a partition whose replicas already match but whose leader is not the
+    /// preferred one gets a move that only changes the leader.
     fn moves(&self, image: &Image) -> Vec<ReplicaMove> {
         let needs_election = |partition: &Partition, preferred: Option<&BrokerId>| {
             self.elect_preferred
@@ -118,7 +121,8 @@ impl Layout {
         self.count(self.partitions.iter().flat_map(|entry| &entry.replicas))
     }
 
-    /// Returns the number of preferred leaderships of each broker that accepts replicas.
+    /// Returns, for each broker that accepts replicas, the number of partitions whose preferred
+    /// leader it is.
     fn leader_counts(&self) -> BTreeMap<BrokerId, usize> {
         self.count(
             self.partitions

@@ -14,23 +14,26 @@ use crate::metadata::{
 /// An administrative operation on brokers or their replicas.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Operation {
-    /// Transfers the broker's leaderships and stops placing new replicas on it.
+    /// Transfers leadership of the broker's partitions to other brokers, and stops placing new
+    /// replicas on it.
     Drain(BrokerId),
     /// Lets the broker lead and accept replicas again. Cancels its decommissioning and the moves
     /// away from it.
     Undrain(BrokerId),
     /// Moves the broker's replicas to others, then removes it from the cluster permanently.
     Decommission(BrokerId),
-    /// Decommissions several brokers, all or none. No replica moves between them.
+    /// Decommissions several brokers, either all of them or none. No replica is moved from one of
+    /// these brokers to another.
     ScaleIn(Vec<BrokerId>),
     /// Moves the replicas of a broker with a lost disk to another broker.
     Replace {
         /// The broker whose disk is lost.
         old: BrokerId,
-        /// The replacement, see [`successor`]. If `None`, the old broker only releases its node
-        /// name.
+        /// The replacement broker, see [`successor`]. If `None`, no replicas move yet: the old
+        /// broker is only marked as leaving, which frees its node name for a new broker.
         new: Option<BrokerId>,
-        /// Whether partitions without another complete copy restart from the remaining data.
+        /// Whether to accept data loss. If set, partitions whose only complete copy was on the old
+        /// broker continue with the records that the other replicas hold.
         accept_loss: bool,
     },
     /// Spreads replicas and leaders evenly.

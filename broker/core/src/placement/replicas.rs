@@ -7,8 +7,10 @@ use super::{Layout, PartitionLayout, TooFewBrokers};
 use crate::ids::{BrokerId, TopicId};
 
 impl Layout {
-    /// Moves a broker's replicas to the least loaded brokers, and its leaderships to the replicas
-    /// that lead least. The broker accepts no more replicas.
+    /// Moves a broker's replicas to the least loaded brokers, and stops placing replicas on it.
+    /// Where it
+    /// was the preferred leader, the replica that leads the fewest partitions becomes the preferred
+    /// one.
     ///
     /// # Errors
     /// Fails if a partition would lose a replica.
@@ -44,7 +46,9 @@ impl Layout {
         }
     }
 
-    /// Moves all replicas of `old` to `new`. Those that `new` already has go to other brokers.
+    /// Moves all replicas of `old` to `new`. If `new` already has a replica of a partition, the
+    /// replica
+    /// of `old` goes to another broker.
     ///
     /// # Errors
     /// Fails if a partition would lose a replica.
@@ -155,7 +159,8 @@ impl Layout {
     }
 }
 
-/// Scan position in the partitions for each `(from, to, include_leaders)`.
+/// For each `(from, to, include_leaders)`, the index in the layout's partitions at which the search
+/// for a movable replica resumes.
 type ScanCursors = BTreeMap<(BrokerId, BrokerId, bool), usize>;
 
 struct BalancingMove {
@@ -177,8 +182,8 @@ impl PartitionLayout {
         self.replicas.iter().position(|id| *id == broker)
     }
 
-    /// Makes the replica with the fewest leaderships the preferred leader, among the brokers in
-    /// `leader_counts`.
+    /// Makes the replica whose broker leads the fewest partitions the preferred leader. Only
+    /// brokers in `leader_counts` are considered.
     fn prefer_least_loaded(&mut self, leader_counts: &mut BTreeMap<BrokerId, usize>) {
         let counted = self
             .replicas

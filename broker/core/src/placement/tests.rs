@@ -9,7 +9,8 @@ use uuid::Uuid;
 
 use super::*;
 
-/// One topic's partitions on brokers numbered from 1. The `closed` brokers accept no replicas.
+/// Builds a layout of one topic's partitions on brokers numbered from 1. The brokers in `excluded`
+/// accept no replicas.
 fn layout(brokers: u32, closed: &[u32], partitions: Vec<Vec<u32>>) -> Layout {
     let entry = |(index, replicas): (u32, Vec<u32>)| PartitionLayout {
         key: PartitionKey {

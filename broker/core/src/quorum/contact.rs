@@ -14,7 +14,8 @@ pub(super) struct Contact {
     responded_ms: Option<u64>,
     /// Send time of that response, by the peer's clock.
     response_sent_ms: u64,
-    /// The local send time echoed in the peer's last message.
+    /// The echo in the peer's last message: the local send time of a message that the peer had
+    /// received from this broker.
     echo_ms: Option<u64>,
     /// The highest `echo_ms`: local send time of the latest message that the peer has certainly
     /// received.
@@ -22,8 +23,8 @@ pub(super) struct Contact {
 }
 
 impl Contact {
-    /// Records an incoming message. An echo from a later term does not count, since that peer may
-    /// already follow another leader.
+    /// Records an incoming message. `term` is this broker's current term. The echo in a message
+    /// from a later term is ignored, because that peer may already follow another leader.
     pub(super) fn record_message(&mut self, now_ms: u64, term: u64, message: &Message) {
         self.received_ms = Some(now_ms);
         self.last_sent_ms = message.sent_ms;
@@ -34,7 +35,8 @@ impl Contact {
             self.responded_ms = Some(now_ms);
             self.response_sent_ms = message.sent_ms;
         }
-        // An echo of an earlier process's message may be ahead of this process's clock.
+        // Ignore an echo that is ahead of the local clock: it refers to a message that this broker
+        // sent before it restarted.
         let is_valid = message.term <= term && (1..=now_ms).contains(&message.echo_ms);
         self.echo_ms = is_valid.then_some(message.echo_ms);
         self.confirmed_ms = self.confirmed_ms.max(self.echo_ms);
@@ -48,8 +50,11 @@ impl Contact {
         self.responded_ms
     }
 
-    /// The echo for an outgoing message. A leader's echo extends the receiver's session, so it covers only responses:
-    /// nothing else delays fencing.
+    /// Returns the echo to put in an outgoing message: the send time, by the peer's clock, of the
+    /// last message received from the peer.
+    ///
+    /// Messages from a leader echo only the peer's responses. The peer extends its session based on
+    /// that echo, and only responses make the leader postpone fencing the peer.
     pub(super) fn echo_for(&self, body: &Body) -> u64 {
         match body {
             Body::RequestVote { .. } | Body::Vote { .. } | Body::AppendResponse { .. } => {

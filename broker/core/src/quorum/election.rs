@@ -1,5 +1,5 @@
-//! Leader election. After an election timeout a broker first runs a pre-vote, so that one returning
-//! from a partition does not depose a healthy leader.
+//! Leader election. After an election timeout a broker first runs a pre-vote, so that a broker
+//! returning from a network partition does not depose a healthy leader.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ pub(super) struct Candidate {
 pub(super) enum Campaign {
     PreVote,
     Election,
-    /// An election requested by the leader.
+    /// An election that the leader requested in order to transfer leadership.
     Transfer,
 }
 
@@ -41,13 +41,15 @@ impl Quorum {
         if self.may_campaign() && (is_sole_voter || silent_ms >= self.election_timeout_ms) {
             self.campaign(context, Campaign::PreVote);
         } else if silent_ms >= QUORUM_SESSION_MS {
-            // A learner that receives nothing must not keep proposing its own unfencing.
+            // Forget the leader after a whole session without messages. Otherwise a learner that
+            // can send but not receive would keep proposing to be unfenced.
             self.become_follower(None);
         }
     }
 
-    /// A removed voter campaigns until its removal is committed, because the remaining voters may lack that entry and still
-    /// need its vote. Its own vote does not count (section 4.2.2 of the Raft thesis).
+    /// Whether this broker may campaign. A removed voter still may until its removal is committed,
+    /// because the remaining voters may lack that entry and be unable to elect a leader without it.
+    /// Its own vote does not count (section 4.2.2 of the Raft thesis).
     fn may_campaign(&self) -> bool {
         let was_voter = |voters: &Voters| voters.contains(self.id);
         self.log.voters().contains(self.id)
@@ -156,8 +158,9 @@ impl Quorum {
             if term > current {
                 self.enter_term(context, term);
             } else if term == current && !was_pre_vote && matches!(self.role, Role::Candidate(_)) {
-                // The vote may be split. A winner would send a heartbeat shortly, so a full timeout
-                // would only prolong the failover.
+                // The vote may be split, so retry after a short timeout. If another candidate has
+                // won, its heartbeat arrives before then. Waiting a full election timeout would
+                // only prolong the failover.
                 self.election_timer_start_ms = context.now_ms;
                 self.election_timeout_ms =
                     QUORUM_HEARTBEAT_MS + context.random % (2 * QUORUM_HEARTBEAT_MS);

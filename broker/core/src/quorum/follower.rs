@@ -87,8 +87,8 @@ impl Quorum {
     ) -> Result<(), MetadataError> {
         let Snapshot { last, .. } = snapshot;
         if self.log.position(last.index) == Some(*last) {
-            // The log already contains the snapshot's last entry. Keep later entries, which may
-            // count towards a majority.
+            // The log already contains the snapshot's last entry. Keep the log: the leader may
+            // already have counted its later entries towards a majority.
             self.committed = self.committed.max(last.index);
         } else if last.index > self.committed {
             self.log.install(snapshot)?;

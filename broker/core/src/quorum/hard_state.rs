@@ -10,8 +10,9 @@ use crate::metadata::{MarkFile, MarkState, MetadataError, damaged};
 
 pub(super) const FILE: &str = "metadata/vote";
 
-/// The current term and this broker's vote in it. The file reuses the sync mark's format, with the
-/// term as generation and the candidate as end.
+/// The current term and this broker's vote in it. They are stored in a [`MarkFile`], the format of
+/// the sync mark: its `generation` field holds the term, and its `end` field the id of the broker
+/// voted for.
 pub(super) struct HardState {
     file: MarkFile,
     term: u64,
@@ -43,7 +44,8 @@ impl HardState {
         match state {
             MarkState::None => Err(damaged(FILE, 0, "neither slot of the vote can be read")),
             MarkState::Some { mark, .. } => {
-                // A vote is sent only once both slots hold it. A crash may have left them different.
+                // A crash may have left the file's two slots different. Rewrite both, because a
+                // vote may be sent only once both slots hold it.
                 file.write_both(mark.generation, mark.end)?;
                 let candidate = u32::try_from(mark.end).unwrap_or(0);
                 Ok(HardState {

@@ -114,16 +114,16 @@ impl Quorum {
             follower.next_index = follower.next_index.max(match_index + 1);
             follower.installing_since_ms = None;
         } else if follower.installing_since_ms.is_none() {
-            // This may go below an earlier acknowledgement, because the follower's disk may have
-            // been restored from an old copy.
+            // `match_index` may drop below a previously acknowledged index, because the follower's
+            // disk may have been restored from an old copy.
             follower.match_index = follower.match_index.min(match_index);
             follower.next_index = match_index + 1;
         }
     }
 
-    /// Advances the commit index to what a majority has persisted, provided that includes an entry
-    /// of the current term. Entries of earlier terms could still be overwritten (section 5.4.2 of
-    /// the Raft paper).
+    /// Advances the commit index to the highest index that a majority has persisted, provided that
+    /// this entry is from the current term. Entries of earlier terms could still be overwritten
+    /// (section 5.4.2 of the Raft paper).
     pub(super) fn advance_commit_index(&mut self) {
         let Role::Leader(leader_state) = &self.role else {
             return;
@@ -169,7 +169,8 @@ impl Quorum {
         let last = self.log.last();
         let follower = leader_state.followers.entry(to).or_insert(Follower {
             match_index: 0,
-            // Optimistic: the response corrects it.
+            // Assume that the follower is up to date. If it is not, it rejects the append and
+            // `next_index` is lowered.
             next_index: last.index + 1,
             sent_commit: 0,
             sent_ms: None,

@@ -15,16 +15,17 @@ use crate::metadata::{
 };
 use crate::pb::quorum as pb;
 
-/// Changes are not durable until [`Log::save`].
+/// The Raft log. Changes are made in memory and are not durable until [`Log::save`].
 pub(super) struct Log {
     file: EntryLog,
     /// Position of the snapshot. The first entry follows it.
     start: Position,
     start_checksum: u32,
     entries: Vec<Entry>,
-    /// Number of leading entries that are identical on disk.
+    /// Number of entries at the start of `entries` that are already persisted.
     saved: usize,
-    /// Number of entries in the file.
+    /// Number of entries in the file. It exceeds the saved count after a truncation that is not yet
+    /// persisted.
     in_file: usize,
     /// Voter configurations with the index at which each takes effect. Never empty: the first is
     /// the snapshot's.

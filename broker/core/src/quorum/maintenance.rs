@@ -15,7 +15,8 @@ use crate::metadata::{AdminState, Broker, Command, EncodedCommand, SAFETY_LEVEL}
 
 impl Quorum {
     /// Returns the send time of this broker's latest message that the quorum has certainly
-    /// received. For the leader that means a majority, for others the leader.
+    /// received. If this broker is the leader, a majority of the voters must have received the
+    /// message. Otherwise the leader must have received it.
     pub(super) fn confirmed_ms(&self, context: &Context) -> Option<u64> {
         let confirmed_by = |broker: BrokerId| self.contacts.get(&broker)?.confirmed_ms();
         match &self.role {
@@ -33,8 +34,10 @@ impl Quorum {
         }
     }
 
-    /// [`Quorum::confirmed_ms`], or a recent confirmation by the previous leader, so that a change of leader does not end the
-    /// session. The next leader waits longer than that before it fences a broker.
+    /// Returns the time at which the session was last renewed. This is [`Quorum::confirmed_ms`], or
+    /// a value confirmed under the previous leader if it is less than the maximum election timeout
+    /// old, so that a change of leader does not end the session. That is safe because a new leader
+    /// waits longer than this timeout before it fences a broker.
     pub(super) fn session_ms(&self, context: &Context) -> Option<u64> {
         let is_recent =
             |ms: &u64| context.now_ms.saturating_sub(*ms) < QUORUM_ELECTION_TIMEOUT_MS_MAX;
@@ -42,8 +45,11 @@ impl Quorum {
         self.confirmed_ms(context).max(previous)
     }
 
-    /// Renews the lease. A broker whose lease has expired may have lost its partition leaderships,
-    /// so it needs current metadata, not just one confirmed message.
+    /// Renews the lease that lets this broker act as a partition leader.
+    ///
+    /// A lease that is still valid is extended by any confirmed message. After it has expired,
+    /// other brokers may have taken over this broker's partitions, so renewal also requires
+    /// metadata that is up to date and shows this broker as unfenced.
     pub(super) fn renew_lease(&mut self, context: &Context) {
         let is_valid = |ms: u64| !lease::is_expired(ms, context.now_ms);
         let is_current = match &self.role {
@@ -54,8 +60,10 @@ impl Quorum {
         self.lease_ms = self.session_ms(context).filter(|_| may_renew);
     }
 
-    /// Also checks uncommitted entries. A fenced broker requests unfencing only after it has
-    /// relinquished its leaderships.
+    /// Whether this broker is unfenced in the image, and no entry that is still uncommitted would
+    /// fence it.
+    ///
+    /// A fenced broker requests unfencing only after it has stopped leading its partitions.
     fn is_unfenced(&self) -> bool {
         let mut pending = (self.applied + 1..).map_while(|index| self.log.entry(index));
         self.image.broker(self.id).is_some_and(|broker| !broker.fenced)
@@ -64,8 +72,11 @@ impl Quorum {
             })
     }
 
-    /// Returns the time before which this broker has applied everything committed. A deposed leader
-    /// notices within [`QUORUM_ELECTION_TIMEOUT_MS_MAX`], so followers subtract that.
+    /// Returns a time T such that every entry committed before T is applied on this broker.
+    ///
+    /// A follower's leader may already have been deposed without knowing it. A deposed leader
+    /// notices within [`QUORUM_ELECTION_TIMEOUT_MS_MAX`], so a follower subtracts that much from
+    /// the time at which it had caught up.
     pub(super) fn fresh_as_of_ms(&self, context: &Context) -> Option<u64> {
         match &self.role {
             Role::Leader(leader_state) if self.committed < leader_state.term_start_index => None,
@@ -103,8 +114,9 @@ impl Quorum {
         self.raise_to_safety_level(context);
     }
 
-    /// No request needs [`SAFETY_LEVEL`], so the leader raises it once all brokers of a
-    /// multi-broker cluster support it.
+    /// Proposes the upgrade to [`SAFETY_LEVEL`] once all brokers of a multi-broker cluster support
+    /// it. No client request triggers the upgrade to this feature level, so the leader has to
+    /// propose it.
     fn raise_to_safety_level(&mut self, context: &Context) {
         let Role::Leader(leader_state) = &mut self.role else {
             return;
@@ -125,8 +137,8 @@ impl Quorum {
         }
     }
 
-    /// Proposes to fence brokers whose session has expired, and to retire decommissioned ones that
-    /// are empty.
+    /// Proposes to fence brokers whose session has expired, and to retire decommissioned brokers
+    /// that no longer hold replicas or vote.
     fn fence_and_retire_brokers(&mut self, context: &Context) {
         let voters = self.log.voters();
         let command_for = |broker: &Broker| {
@@ -162,8 +174,9 @@ impl Quorum {
         let Role::Leader(leader_state) = &self.role else {
             return false;
         };
-        // Brokers only talk to the leader, so a new leader gives them a full session. The previous
-        // leader has already been silent for an election timeout.
+        // Brokers only talk to the leader, so a new leader does not know when they were last alive
+        // and starts a full session for each. The previous leader's session starts earlier, because
+        // it had already been silent for an election timeout.
         let since_ms = if self.former_leader == Some(broker.id) {
             leader_state
                 .since_ms
@@ -175,7 +188,8 @@ impl Quorum {
         context.now_ms.saturating_sub(responded_ms) >= QUORUM_SESSION_MS
     }
 
-    /// Whether a broker has not responded to this leader for so long that it should lose its vote.
+    /// Whether a broker has not responded to this leader for so long that it should be replaced as
+    /// a voter.
     fn is_dead(&self, context: &Context, broker: BrokerId) -> bool {
         let Role::Leader(leader_state) = &self.role else {
             return false;
@@ -187,9 +201,12 @@ impl Quorum {
         broker != self.id && context.now_ms.saturating_sub(responded_ms) >= QUORUM_VOTER_REPLACE_MS
     }
 
-    /// Returns the next voter configuration, if it should change. The set grows once enough brokers
-    /// have caught up, and never has two members. A leaving broker votes until it can be replaced,
-    /// or else until it holds no replicas. A dead one votes until a learner can replace it.
+    /// Returns the next voter configuration, if it should change.
+    ///
+    /// - The set grows once enough brokers have caught up. It has one, three or five members.
+    /// - A broker that is being decommissioned stays a voter until another broker can replace it
+    ///   or, if none can, until it holds no replicas.
+    /// - A dead broker stays a voter until a learner can replace it.
     fn next_voters(&self, context: &Context) -> Option<Voters> {
         let Voters { current, outgoing } = self.log.voters();
         if !outgoing.is_empty() {
@@ -214,8 +231,9 @@ impl Quorum {
                 *id != self.id,
             )
         });
-        // No rack should hold a majority. Only interleave if all are available, so that an absent
-        // broker is not chosen for its rack.
+        // Alternate between racks, so that no rack holds a majority of the voters. Do this only if
+        // all candidates are available; otherwise an unavailable broker could be chosen just for
+        // its rack.
         if next.iter().all(|id| is_available(*id)) {
             next = self.image.racks().interleave(&next);
         }
@@ -231,8 +249,8 @@ impl Quorum {
                 && current.contains(&broker.id)
         };
         let must_wait = next.len() < current.len() && self.image.brokers().any(is_draining_voter);
-        // The change takes effect immediately, so without a live majority of the new voters nothing
-        // could commit again.
+        // A new configuration takes effect as soon as it is appended. Unless a majority of the new
+        // voters is available, nothing could ever commit again.
         let has_majority = 2 * next.iter().filter(|id| is_available(**id)).count() > next.len();
         (has_majority && next != *current && !must_wait).then(|| Voters {
             current: next,

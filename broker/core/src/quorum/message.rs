@@ -28,7 +28,8 @@ pub(super) enum Body {
     RequestVote {
         last: Position,
         is_pre_vote: bool,
-        /// The leader requested this election, so voters grant it even if they have a live leader.
+        /// The current leader requested this election as part of a leadership transfer, so voters
+        /// grant the vote even if they have a live leader.
         is_transfer: bool,
     },
     /// The response to a vote request.
@@ -37,7 +38,6 @@ pub(super) enum Body {
     Append {
         previous: Position,
         entries: Vec<Entry>,
-        /// The leader's commit index.
         committed: u64,
     },
     /// InstallSnapshot: replaces entries that the leader has compacted.
@@ -45,8 +45,8 @@ pub(super) enum Body {
     /// The response to an append or snapshot. The sender's log matches the leader's up to
     /// `match_index`. If `is_rejected`, the entries were not appended.
     AppendResponse { match_index: u64, is_rejected: bool },
-    /// Instructs the receiver to campaign immediately. Only for brokers that support feature level
-    /// 7.
+    /// Instructs the receiver to campaign immediately. Sent only to brokers that support feature
+    /// level 7.
     TimeoutNow,
 }
 

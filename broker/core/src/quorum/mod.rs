@@ -16,9 +16,12 @@
 //! be less available than one.
 //!
 //! A [`Quorum`] changes only inside [`Quorum::step`], which syncs votes, terms and entries before
-//! it returns its outputs. Every message carries its send time and echoes that of the peer's latest
-//! message, so each broker knows the latest of its messages that the quorum certainly received
-//! ([`Status::confirmed_ms`]).
+//! it returns its outputs.
+//!
+//! Every message carries its send time, and an *echo*: the send time of the latest message received
+//! from the addressee. An echo confirms that the message with that send time arrived. Each broker
+//! thus knows the latest of its messages that the quorum has certainly received
+//! ([`Status::confirmed_ms`]). Sessions and leases are measured from that time.
 //!
 //! `docs/format/metadata.md` describes the files. `tests/` runs a cluster on faulty disks and
 //! networks.
@@ -92,7 +95,8 @@ pub enum Output {
         /// The current leader, if known.
         leader: Option<BrokerId>,
     },
-    /// An entry is committed. Any proposal of a lower term at this index or after it is lost.
+    /// An entry is committed. Any proposal that was appended in a lower term, at this index or a
+    /// later one, will never commit.
     Committed {
         position: Position,
         /// The command's result, or `None` if the entry is not a command.
@@ -121,9 +125,10 @@ pub struct Status {
     pub applied: u64,
     /// Monotonic send time of this broker's latest message that the quorum has certainly received.
     pub confirmed_ms: Option<u64>,
-    /// `confirmed_ms` while this broker may act on its leaderships; see [`lease`](crate::lease).
+    /// Start of the lease that lets this broker act as a partition leader: equal to `confirmed_ms`
+    /// while it holds the lease, and otherwise `None`. See [`lease`](crate::lease).
     pub lease_ms: Option<u64>,
-    /// The image contains everything committed before this monotonic time.
+    /// A monotonic time T such that every entry committed before T is applied to the image.
     pub fresh_as_of_ms: Option<u64>,
     /// Progress of every current or former voter. Empty unless this broker is the leader.
     pub progress: BTreeMap<BrokerId, Progress>,
@@ -137,25 +142,27 @@ pub struct Quorum {
     image: Arc<Image>,
     /// Index of the last entry applied to the image.
     applied: u64,
-    /// The commit index.
     committed: u64,
     role: Role,
     leader: Option<BrokerId>,
-    /// The most recent known leader.
+    /// The most recent known leader. Unlike `leader`, it is not cleared when an election starts.
     former_leader: Option<BrokerId>,
     /// Start of the election timer: the last message from the leader, or the last vote granted.
     election_timer_start_ms: u64,
     /// The current randomized election timeout.
     election_timeout_ms: u64,
     contacts: BTreeMap<BrokerId, Contact>,
-    /// Local send time of the latest message that the leader echoed while this broker had caught up
-    /// with its commit index.
+    /// The leader's echo in the latest append that brought this broker up to the leader's commit
+    /// index. An echo is the local send time of one of this broker's own messages, so the broker
+    /// was caught up at or after this time.
     caught_up_ms: Option<u64>,
-    /// Set until the broker has caught up after damage to its log or vote.
+    /// Set if this broker's log or vote was damaged, until it has caught up with the leader.
+    /// Meanwhile it neither votes nor campaigns.
     rejoin: Option<Rejoin>,
-    /// The newest confirmation under any leader, which bridges elections.
+    /// The highest value of [`Quorum::confirmed_ms`] under any leader. It keeps the session alive
+    /// during an election.
     last_confirmed_ms: Option<u64>,
-    /// [`Status::lease_ms`].
+    /// See [`Status::lease_ms`].
     lease_ms: Option<u64>,
     /// Set by [`Quorum::resign`].
     is_resigning: bool,
@@ -229,9 +236,11 @@ impl Quorum {
         &self.image
     }
 
-    /// Returns each broker's address for `listener` from its newest registration on this disk,
-    /// committed or not. After a restart, the image alone is as old as the snapshot until a leader
-    /// is found.
+    /// Returns each broker's address for `listener`, taken from its newest registration in the
+    /// local log, committed or not.
+    ///
+    /// The image alone is not enough: after a restart it holds only the snapshot until a leader is
+    /// found, so its addresses may be outdated.
     pub fn logged_addresses(&self, listener: &str) -> BTreeSet<String> {
         let mut addresses = BTreeMap::new();
         for broker in self.image.brokers() {
@@ -295,8 +304,8 @@ impl Quorum {
 
     fn propose(&mut self, ticket: Ticket, command: EncodedCommand) {
         self.outputs.push(match &self.role {
-            // Accept nothing during a transfer, or the target could never catch up. The proposer
-            // retries.
+            // Accept no proposals during a leadership transfer, or the target could never catch up.
+            // The proposer retries.
             Role::Leader(leader_state) if leader_state.transfer.is_some() => Output::NotLeader {
                 ticket,
                 leader: None,
@@ -320,8 +329,9 @@ impl Quorum {
         from: BrokerId,
         message: Message,
     ) -> Result<(), MetadataError> {
-        // Ignore retired brokers: those dropped by a recovery can elect a leader among themselves.
-        // A decommissioned one only sends acknowledgements.
+        // Ignore messages from retired brokers, because brokers dropped by a quorum recovery could
+        // elect a leader among themselves. Append responses are still accepted: they are all that a
+        // decommissioned broker sends.
         let is_acknowledgement = matches!(message.body, Body::AppendResponse { .. })
             && message.term <= self.hard_state.term();
         if self.image.is_retired(from) && !self.log.voters().contains(from) && !is_acknowledgement {

@@ -1,9 +1,12 @@
-//! Rejoining after damage to the Raft log or the vote.
+//! Rejoining the quorum after damage to the Raft log or the persisted vote.
 //!
-//! The broker may have forgotten entries that it acknowledged, and a vote. So it neither votes nor campaigns, acknowledges
-//! only committed entries, and confirms no leader's lease. That ends when it applies the registration of this process. A
-//! majority has committed that entry without it, so it holds every earlier entry, and no candidate can still win with the
-//! forgotten vote.
+//! Such a broker may have forgotten a vote, and entries that it acknowledged. While it rejoins, it
+//! therefore neither votes nor campaigns, acknowledges only committed entries, and does not confirm
+//! any leader's lease.
+//!
+//! Rejoining ends when the broker applies the entry that registers its current process. A majority
+//! has committed that entry without this broker's help. At that point the broker holds every
+//! earlier entry, and no candidate can still win an election with the forgotten vote.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,7 +19,8 @@ use super::{Quorum, Voters};
 use crate::ids::{BrokerId, IncarnationId};
 use crate::metadata::{Image, MetadataError};
 
-/// Present from before a damaged file is replaced until the broker has caught up.
+/// Marker file that exists while the broker is rejoining. It is written before a damaged file is
+/// replaced, and removed once the broker has caught up.
 const MARKER: &str = "metadata/rejoining";
 const DIR: &str = "metadata";
 const LOG: &str = "metadata/log";
@@ -32,8 +36,9 @@ impl Quorum {
         Ok(exists(disk, hard_state::FILE)? || exists(disk, MARKER)?)
     }
 
-    /// As [`Quorum::open`], but renames a damaged log or vote to `*.damaged` and rejoins. The caller must then register
-    /// `incarnation`. Also returns a description of each damaged file.
+    /// Like [`Quorum::open`], but if the log or the vote file is damaged, renames it to `*.damaged`
+    /// and starts rejoining. The caller must then register `incarnation`. Also returns a
+    /// description of each damaged file.
     pub fn open_or_rejoin(
         disk: Arc<dyn Disk>,
         id: BrokerId,
@@ -54,7 +59,9 @@ impl Quorum {
             Ok(hard_state) => hard_state,
             Err(error) => {
                 damage.push(describe(error)?);
-                // A sole voter has no competitor, and no other broker could commit its registration.
+                // A sole voter does not rejoin. No other candidate can have received its forgotten
+                // vote, and no other broker could commit its registration, so rejoining would never
+                // end.
                 if *log.voters() != Voters::single(id) {
                     write_marker(&*disk)?;
                 }
@@ -87,7 +94,7 @@ impl Quorum {
     }
 }
 
-/// Describes a damage error, and propagates any other.
+/// Returns a description if `error` reports a damaged file. Any other error is propagated.
 fn describe(error: MetadataError) -> Result<String, MetadataError> {
     match error {
         MetadataError::Damaged {

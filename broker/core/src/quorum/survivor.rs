@@ -15,26 +15,27 @@ use crate::metadata::{Image, MarkFile, MetadataError, encode_image};
 
 /// The Raft state of a stopped broker.
 pub struct Survivor {
-    /// Includes every entry of the log, because the commit index is not persisted.
+    /// The result of applying every entry in the log, including any uncommitted ones, because the
+    /// commit index is not persisted.
     pub image: Image,
     /// The last entry of the log.
     pub last: Position,
     /// The newest configuration in the log.
     pub voters: Voters,
-    /// The broker has not caught up after damage to its log or vote.
+    /// Whether the broker was still rejoining after damage to its Raft log or vote file.
     pub is_rejoining: bool,
     disk: Arc<dyn Disk>,
     log: Log,
 }
 
 impl Survivor {
-    /// Reads the log as a broker start does, truncating an incomplete last entry.
+    /// Reads the log in the same way as broker startup, which truncates an incomplete last entry.
     pub fn open(disk: Arc<dyn Disk>) -> Result<Survivor, MetadataError> {
         let (log, mut image) = Log::open(disk.clone())?;
         let indexes = log.start().index + 1..=log.last().index;
         for entry in indexes.filter_map(|index| log.entry(index)) {
             if let Some(command) = entry.command()? {
-                // Rejected commands are logged too.
+                // The log also contains commands that the image rejects, so errors are ignored.
                 drop(image.apply(&command));
             }
         }
@@ -48,7 +49,8 @@ impl Survivor {
         })
     }
 
-    /// Makes `id` the only voter, with `image`. Renaming the new log is the commit point.
+    /// Replaces the Raft state with a new quorum whose only voter is `id` and whose metadata is
+    /// `image`. The change takes effect atomically when the new log is renamed into place.
     pub fn form_quorum(mut self, id: BrokerId, image: &Image) -> Result<(), MetadataError> {
         let (vote, _) = MarkFile::open(&*self.disk, Path::new(hard_state::FILE))?;
         let term = vote.mark().generation.max(self.last.term) + RECOVERY_GAP;

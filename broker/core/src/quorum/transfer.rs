@@ -16,15 +16,16 @@ pub(super) struct Transfer {
 }
 
 impl Quorum {
-    /// Prepares for shutdown: from the next step on, the broker transfers any leadership and
-    /// accepts no transfer. Returns whether it is the leader and has a successor.
+    /// Prepares for shutdown. From the next step on, the broker transfers leadership away if it is
+    /// the leader, and rejects transfers to itself. Returns whether it is the leader and a
+    /// successor is available.
     pub fn resign(&mut self, context: &Context) -> bool {
         self.is_resigning = true;
         self.successor(context).is_some()
     }
 
-    /// Returns the responsive voter with the longest log. Skips fenced ones, which may be stopping
-    /// too, and older versions, which cannot decode [`Body::TimeoutNow`].
+    /// Returns the responsive voter with the longest log. Skips fenced brokers, which may be
+    /// shutting down too, and brokers of older versions, which cannot decode [`Body::TimeoutNow`].
     fn successor(&self, context: &Context) -> Option<BrokerId> {
         let Role::Leader(leader_state) = &self.role else {
             return None;
@@ -51,8 +52,8 @@ impl Quorum {
             .max_by_key(|id| (Some(*id) != failed, match_index(*id)))
     }
 
-    /// Starts a transfer or times it out, and returns whether one is in progress. After a timeout
-    /// the leader accepts commands for the same duration before retrying.
+    /// Starts a transfer or times it out, and returns whether one is in progress. After a transfer
+    /// times out, the leader accepts commands for [`QUORUM_TRANSFER_MS`] before it tries again.
     pub(super) fn drive_transfer(&mut self, context: &Context) -> bool {
         let successor = self.successor(context);
         let Role::Leader(leader_state) = &mut self.role else {

@@ -5,15 +5,17 @@ use headwater_record::{LeaderEpoch, Offset};
 
 use crate::limits::COMMIT_MARK_INTERVAL_MS;
 
-/// The highest high watermark that this replica has seen, across restarts.
+/// Tracks the commit mark: the highest high watermark that this replica has seen, across restarts.
 ///
-/// It only guards truncation and deletion. A restarted leader does not serve reads based on it,
-/// because its disk may be an old copy.
+/// The mark is used only to prevent the truncation or deletion of committed records. A restarted
+/// leader does not serve reads based on it, because the leader's disk may have been restored from
+/// an old copy.
 pub(super) struct CommitTracker {
     mark: CommitMark,
     persisted: CommitMark,
     persisted_ms: Option<u64>,
-    /// The mark before a recorded loss reset it. Cleared when a leader raises it again.
+    /// The offset that the mark had before a recorded data loss reset it. Cleared when the mark is
+    /// next raised.
     reset_from: Option<Offset>,
 }
 
@@ -40,7 +42,9 @@ impl CommitTracker {
         self.mark.end
     }
 
-    /// Starts a leader epoch. Returns whether the quorum has recorded a loss since the last one, which invalidates the mark.
+    /// Moves the mark to a new leader epoch. If the quorum has recorded a data loss since the
+    /// mark's previous epoch, the mark is no longer valid and is reset. Returns whether that
+    /// happened.
     pub(super) fn enter_epoch(&mut self, epoch: LeaderEpoch, loss_epoch: LeaderEpoch) -> bool {
         let is_lost = self.mark.epoch < loss_epoch;
         if is_lost {
@@ -51,8 +55,9 @@ impl CommitTracker {
         is_lost
     }
 
-    /// Returns the mark from before a loss, unless this replica has since led or been confirmed by
-    /// a leader.
+    /// Returns the offset that the mark had before the data loss at `loss_epoch`. Returns `None` if
+    /// there was no such loss, or if this replica has since been the leader or had its log
+    /// confirmed by a leader.
     pub(super) fn before_loss(&self, loss_epoch: LeaderEpoch) -> Option<Offset> {
         let unchanged = (self.mark.epoch < loss_epoch).then_some(self.mark.end);
         self.reset_from.or(unchanged)
@@ -63,7 +68,9 @@ impl CommitTracker {
         self.mark.end = self.mark.end.max(high_watermark);
     }
 
-    /// A new epoch alone needs no write: an older epoch protects less, never more.
+    /// Whether the mark's offset differs from the persisted one. A change of epoch alone needs no
+    /// write. With an outdated epoch on disk, the mark can only be reset more readily, and never
+    /// protects records that it should not.
     pub(super) fn is_dirty(&self) -> bool {
         self.mark.end != self.persisted.end
     }
@@ -77,10 +84,12 @@ impl CommitTracker {
         self.persist(log)
     }
 
-    /// On a full disk the mark stays dirty.
+    /// Writes the mark to disk if it has changed. If the disk is full, the mark stays dirty and no
+    /// error is returned.
     pub(super) fn persist(&mut self, log: &Log) -> Result<(), LogError> {
-        // Skip an unsynced log: a torn first mark would count as lost, and the log's unsynced end
-        // then as damaged.
+        // Do not write a mark for a log that has never been synced. If that first write were torn,
+        // recovery would treat the mark as lost, and would then report the log's unsynced tail as
+        // damage.
         if !self.is_dirty() || log.synced_end() == Offset::ZERO {
             return Ok(());
         }

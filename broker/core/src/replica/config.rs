@@ -18,17 +18,18 @@ pub struct ReplicaConfig {
     pub min_in_sync: usize,
     /// With durability `replicated`, the maximum delay between a write and its sync.
     pub background_sync_ms: u64,
-    /// Accept appends even while the disk counts as full, because the writer checks the disk guard
-    /// itself.
+    /// Whether appends are accepted even while the disk counts as full. Set if the writer does its
+    /// own check for free disk space.
     pub uses_reserve: bool,
     /// Whether sealed segments are uploaded to the tier, whose planner then enforces total
     /// retention.
     pub tiering: bool,
-    /// Age after which local copies of tiered segments may be deleted. `None` keeps them as long as
-    /// the records.
+    /// Age after which local copies of tiered segments may be deleted. With `None`, local copies
+    /// are kept until the topic's overall retention deletes the records.
     pub local_retention_ms: Option<u64>,
-    /// The oldest local copies of tiered segments may be deleted while at least this many bytes
-    /// remain. `None` keeps them as long as the records.
+    /// The oldest local copies of tiered segments may be deleted as long as at least this many
+    /// bytes remain on disk. With `None`, local copies are kept until the topic's overall retention
+    /// deletes the records.
     pub local_retention_bytes: Option<u64>,
     /// Settings for segments, retention and indexes.
     pub log: LogConfig,

@@ -10,13 +10,13 @@ pub enum Disposal {
     Keep,
     /// The replica was removed, and its records are safe on other brokers.
     Delete,
-    /// Replace them with an empty log, which replicates from the leader.
+    /// Replace the files with an empty log, which then replicates from the leader.
     Reset,
 }
 
 impl Disposal {
-    /// Decides for one broker's log of a partition. `log_match` must be from the same leader epoch
-    /// as `partition`.
+    /// Decides what to do with `broker`'s log of a partition. `log_match` must be from the same
+    /// leader epoch as `partition`.
     pub fn decide(partition: &Partition, broker: BrokerId, log_match: LogMatch) -> Disposal {
         let is_replica = partition.replicas.contains(&broker);
         let is_complete = partition.isr.contains(&broker) || partition.eligible.contains(&broker);

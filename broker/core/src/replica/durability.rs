@@ -7,7 +7,8 @@ use crate::metadata::Durability;
 /// A partition's durability class, and any pending change to it.
 pub(super) struct DurabilityClass {
     current: Durability,
-    /// Takes effect once the log is synced up to the offset.
+    /// A requested class, and the offset up to which the log must be synced before that class takes
+    /// effect.
     pending: Option<(Durability, Offset)>,
 }
 
@@ -28,9 +29,9 @@ impl DurabilityClass {
         }
     }
 
-    /// Requests another class. It takes effect once everything written so far is synced, so that no
-    /// acknowledged record has a weaker guarantee than its class promised. Returns whether a sync
-    /// is needed.
+    /// Requests a change to the class `to`. The change takes effect once everything written so far
+    /// is synced, so that no acknowledged record has a weaker guarantee than its class promised.
+    /// Returns whether a sync is needed.
     pub(super) fn change(&mut self, to: Durability, end: Offset, synced_end: Offset) -> bool {
         self.pending = (to != self.current).then_some((to, end));
         self.on_synced(end, synced_end);

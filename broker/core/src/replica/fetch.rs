@@ -16,7 +16,7 @@ use headwater_record::{Batch, LeaderEpoch, Offset};
 pub struct Fetch {
     /// The leader epoch that the follower is in.
     pub leader_epoch: LeaderEpoch,
-    /// The fetch offset, which is the follower's log end.
+    /// The follower's log end.
     pub from: Offset,
     /// The last epoch in the follower's log, or `None` if nothing was ever written.
     pub last_epoch: Option<LeaderEpoch>,
@@ -24,8 +24,8 @@ pub struct Fetch {
     pub stored_end: Offset,
     /// The follower's durable log start. `None` from brokers of feature level 6 and below.
     pub log_start: Option<Offset>,
-    /// The follower declined to truncate to this offset, because it holds committed records from
-    /// there on.
+    /// Set if the follower refused to truncate to this offset, because it holds committed records
+    /// at or after the offset.
     pub rejected_truncation: Option<Offset>,
     /// The follower is no longer a replica, and fetches only to confirm that the leader holds its
     /// records.
@@ -34,8 +34,8 @@ pub struct Fetch {
 
 impl Fetch {
     /// Compares the fetch with the leader's log. Returns a divergence if the follower has different
-    /// records below `from`, or needs records that are no longer on the leader's disk. `None` means
-    /// its log is a prefix of the leader's.
+    /// records below the fetch offset, or needs records that are no longer on the leader's disk.
+    /// `None` means that the follower's log is a prefix of the leader's.
     pub fn divergence(&self, log: &Log) -> Option<Diverged> {
         let epoch_end = self.last_epoch.and_then(|last| log.epoch_end(last));
         let starts = (log.log_start(), log.copy_start());
@@ -49,8 +49,9 @@ impl Fetch {
         self.compare(epoch_end, starts, view.end())
     }
 
-    /// `epoch_end` is the leader's largest epoch at or below the follower's last, with its end
-    /// offset.
+    /// Implements the divergence check. `epoch_end` is the largest epoch in the leader's log that
+    /// is at or below the follower's last epoch, with its end offset. `copy_start` is the first
+    /// offset that the leader can replicate.
     fn compare(
         &self,
         epoch_end: Option<(LeaderEpoch, Offset)>,
@@ -64,12 +65,13 @@ impl Fetch {
             (None, None) => (None, log_end),
             (None, Some(_)) => (None, copy_start),
         };
-        // A leader that does not know the follower's epoch cannot vouch for any of its records.
-        // Older followers cannot reset their log at its end, and would repeat the same fetch
-        // forever.
+        // If the leader's log does not contain the follower's last epoch, the leader cannot confirm
+        // any of the follower's records, so the logs count as diverged. Followers of older
+        // versions, which send no `log_start`, are exempt if the leader has only later epochs: they
+        // cannot reset their log at its end offset, and would repeat the same fetch forever.
         let same_epoch = epoch == self.last_epoch || (epoch.is_none() && self.log_start.is_none());
         let is_prefix = same_epoch && (copy_start..=end).contains(&self.from);
-        planted::instead(Bug::DivergenceIgnored, !is_prefix, self.from < copy_start).then_some(
+        planted::substitute(Bug::DivergenceIgnored, !is_prefix, self.from < copy_start).then_some(
             Diverged {
                 fetch: *self,
                 epoch,
@@ -80,7 +82,8 @@ impl Fetch {
         )
     }
 
-    /// Whether a response to one fetch is also a response to the other.
+    /// Whether the two fetches are equivalent, so that a response to one is also a valid response
+    /// to the other.
     pub fn is_same_request(&self, other: &Fetch) -> bool {
         (self.position(), self.is_leaving) == (other.position(), other.is_leaving)
     }
@@ -113,10 +116,12 @@ pub struct Diverged {
     /// The largest epoch in the leader's log at or below [`Fetch::last_epoch`], or `None` if all
     /// are later.
     pub epoch: Option<LeaderEpoch>,
-    /// That epoch's end offset on the leader, or else the first offset that it can replicate.
-    /// Without an epoch, the follower resets its log to this offset.
+    /// The offset at which `epoch` ends in the leader's log. If `epoch` is `None`, this is instead
+    /// the first offset that the leader can replicate, and the follower resets its log to this
+    /// offset.
     pub end: Offset,
-    /// The leader's log start. If replication starts later, the records in between are in the tier.
+    /// The leader's log start. If the first offset that the leader can replicate is higher, the
+    /// records in between are in the tier.
     pub log_start: Offset,
     /// The producer state at `end`, for a follower that resets its log there.
     pub producers: Bytes,

@@ -1,9 +1,9 @@
 //! The follower role: replicates the leader's log byte for byte.
 //!
-//! It appends only batches that start at its log end, under their original leader epochs, and
-//! truncates where it diverges from the leader. It never truncates committed records unless the
-//! quorum has recorded an unclean election. If it is so far behind that the leader's disk has only
-//! later records, it resets its log to them.
+//! A follower appends only batches that start at its log end, under their original leader epochs,
+//! and truncates its log where it diverges from the leader's. It never truncates committed records
+//! unless the quorum has recorded an unclean election. If the records that it needs next are no
+//! longer on the leader's disk, it resets its log to the first offset that the leader still has.
 
 mod truncation;
 
@@ -21,7 +21,8 @@ pub(super) struct Follower {
     /// The broker was removed from the partition's replicas and appends nothing more.
     is_leaving: bool,
     pub(super) log_match: LogMatch,
-    /// The leader's response, and the offset to truncate to before anything else.
+    /// A pending truncation: the leader's divergence response, and the offset to truncate to. The
+    /// follower neither fetches nor appends until it is done.
     truncation: Option<(Diverged, Offset)>,
     /// Records that wait until their epoch is durable in the epochs file.
     epoch_pending: Option<Records>,
@@ -38,7 +39,8 @@ impl Follower {
         }
     }
 
-    /// A removal needs a new response from the leader.
+    /// Sets whether this replica is being removed. A change invalidates the last log comparison, so
+    /// the follower needs a new response from the leader.
     pub(super) fn set_leaving(&mut self, is_leaving: bool) {
         if std::mem::replace(&mut self.is_leaving, is_leaving) != is_leaving {
             self.log_match = LogMatch::Unknown;
@@ -52,7 +54,8 @@ impl Follower {
             leader_epoch: self.epoch,
             from: local.log.end(),
             last_epoch: local.log.last_epoch(),
-            // The files are about to be deleted, so no leader may count on them.
+            // A leaving replica's files are about to be deleted, so it reports nothing as stored.
+            // The leader must not count its copy towards a commit.
             stored_end: if self.is_leaving {
                 Offset::ZERO
             } else {
@@ -79,7 +82,7 @@ impl Follower {
         if records.leader_epoch != self.epoch || is_busy || local.failed {
             return;
         }
-        // A leader sends records only to a follower whose log is a prefix of its own.
+        // A leader sends records only if the follower's log is a prefix of the leader's log.
         self.log_match = LogMatch::Confirmed;
         if !self.is_leaving {
             self.write(local, context, records, outputs);
@@ -111,7 +114,9 @@ impl Follower {
         }
         let high_watermark = records.high_watermark.min(local.log.end());
         local.commit(high_watermark);
-        // A restarted leader sends its local start until it knows the high watermark.
+        // The log counts as verified once it has reached the leader's high watermark. A value that
+        // is not above the local start proves nothing, because a restarted leader sends its local
+        // start until it knows the real high watermark.
         local.is_verified |=
             high_watermark == records.high_watermark && high_watermark > local.log.local_start();
         let start = records.log_start.min(local.high_watermark);
@@ -121,8 +126,8 @@ impl Follower {
         self.epoch_pending = awaits_epoch.then_some(records);
     }
 
-    /// Appends as many batches as possible and removes them from `records`. Returns whether the
-    /// rest waits for the epochs file.
+    /// Appends as many batches as possible and removes them from `records`. Returns `true` if the
+    /// remaining batches must wait until a new leader epoch is durable in the epochs file.
     fn append(
         &self,
         local: &mut LocalLog,
@@ -163,8 +168,9 @@ impl Follower {
         false
     }
 
-    /// Handles a divergence response. A response to any but the current fetch is stale: the logs
-    /// may match by now, and the leader may count on these records.
+    /// Handles a divergence response. A response to an earlier fetch is ignored: the logs may match
+    /// by now, and the leader may already have counted the records that the response would truncate
+    /// towards a commit.
     pub(super) fn on_diverged(
         &mut self,
         local: &LocalLog,
@@ -196,7 +202,8 @@ impl Follower {
             return Ok(());
         };
         match truncation::apply(local, &diverged, end) {
-            // The batch to truncate contains the local start.
+            // The batch that would have to be truncated contains the local start offset, so the log
+            // cannot be truncated there.
             Err(LogError::OutOfRange { .. }) => {
                 self.log_match = LogMatch::DiffersBelowStart;
                 Ok(())

@@ -39,18 +39,19 @@ use crate::monitor::FollowerLags;
 pub(super) struct Leader {
     pub(super) epoch: LeaderEpoch,
     in_sync: IsrTracker,
-    /// The log end when this broker became leader. Readers may have seen a high watermark up to
-    /// here that this broker does not know of.
+    /// The log end when this broker became leader. Under the previous leader, readers may have seen
+    /// a high watermark as high as this, even though this broker does not know that value.
     initial_end: LogEnd,
     /// See [`super::Input::Lead`].
     successors: Option<Vec<BrokerId>>,
-    /// Set while the leader has proposed to resign in favour of this follower. It commits nothing
-    /// meanwhile.
+    /// Set while the leader has proposed to resign in favour of this follower. The leader commits
+    /// no records in the meantime.
     resign_in_favor_of: Option<Peer>,
     /// Appends that wait until the current epoch is durable in the epochs file.
     epoch_pending: Option<VecDeque<Append>>,
     waiting: WaitingAppends,
-    /// The log end when followers last failed to confirm an append without the lease.
+    /// The log end at the last time that an append, accepted while the leader had no lease, was not
+    /// confirmed by the followers.
     stalled_end: Offset,
     windows: OrderWindows,
     deletions: Deletions,
@@ -72,7 +73,8 @@ impl Leader {
         }
     }
 
-    /// Updates the leader epoch, and the ISR and other live replicas of this partition epoch.
+    /// Applies a role update from the metadata: the leader epoch, and the ISR and other live
+    /// replicas as of `partition_epoch`.
     pub(super) fn update_role(
         &mut self,
         local: &mut LocalLog,
@@ -85,7 +87,8 @@ impl Leader {
         assert!(self.epoch <= epoch, "leader epochs never go back");
         local.committed.enter_epoch(epoch, LeaderEpoch::default());
         self.successors = successors;
-        // A restart raises the partition epoch, so this partition is new.
+        // Any broker restart bumps the partition epoch. At epoch 0 the partition is therefore newly
+        // created, and its log cannot be an old copy.
         local.is_verified |= partition_epoch == 0;
         self.deletions.clear_reports();
         if partition_epoch != self.in_sync.partition_epoch() {
@@ -103,12 +106,14 @@ impl Leader {
         self.advance_high_watermark(local);
     }
 
-    /// Whether readers may be given the high watermark: the initial log is committed, and it is not
-    /// an old copy. An empty or fully tiered log passes the first test trivially.
+    /// Whether the high watermark may be reported to readers. Two conditions must hold: the records
+    /// that the log had when this broker became leader are committed, and the log is known not to
+    /// be an old copy. The first condition alone is not enough, because an empty or fully tiered
+    /// log meets it trivially.
     pub(super) fn can_serve_reads(&self, local: &LocalLog) -> bool {
         let may_be_stale = !local.is_verified && self.successors.iter().flatten().next().is_some();
         let is_caught_up = local.high_watermark >= self.initial_end.offset && !may_be_stale;
-        planted::instead(Bug::ServesAtOnce, is_caught_up, true)
+        planted::substitute(Bug::ServesAtOnce, is_caught_up, true)
             && !local.is_behind_tier()
             && !self.is_resigning()
     }
@@ -138,7 +143,7 @@ impl Leader {
         if self.in_sync.count() >= local.config.min_in_sync && is_trusted {
             let leader_end = local.stored_end();
             let stored_end = self.in_sync.min_stored_end(leader_end);
-            let stored_end = planted::instead(Bug::HighWatermarkAhead, stored_end, leader_end);
+            let stored_end = planted::substitute(Bug::HighWatermarkAhead, stored_end, leader_end);
             local.commit(stored_end);
         }
     }
@@ -166,8 +171,8 @@ impl Leader {
         }
     }
 
-    /// Handles a follower's fetch. Its progress counts only if its log is a prefix of this one,
-    /// since it may hold different records from an earlier leader.
+    /// Handles a follower's fetch. The follower's progress counts only if its log is a prefix of
+    /// the leader's, because it may otherwise hold different records from an earlier leader.
     pub(super) fn on_fetch(
         &mut self,
         local: &mut LocalLog,
@@ -197,7 +202,8 @@ impl Leader {
             .any(|id| *id == follower.broker);
         let log_start = fetch.log_start.unwrap_or(Offset::MAX);
         self.deletions.report(follower, log_start);
-        // Keep it out of the ISR: if elected, it would resurrect deleted records.
+        // A follower that has not yet stored the new log start must not join the ISR. If it were
+        // elected leader, deleted records would reappear.
         if log_start < local.stored_start
             && self.in_sync.effective_isr().all(|peer| peer != follower)
         {
@@ -242,7 +248,8 @@ impl Leader {
         if local.failed || context.lease_expired {
             return;
         }
-        // An earlier leader may have committed the whole initial log.
+        // A previous leader may have committed all records up to `initial_end`, so a follower must
+        // have them all before it can join the ISR.
         let committed = local.high_watermark.max(self.initial_end.offset);
         let proposal = match self.resign_in_favor_of {
             Some(_) => Some(Vec::new()),

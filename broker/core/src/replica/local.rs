@@ -18,21 +18,23 @@ pub(super) struct LocalLog {
     /// Everything below this is committed, as far as this broker knows.
     pub(super) high_watermark: Offset,
     pub(super) committed: CommitTracker,
-    /// Whether a leader or a complete follower has confirmed, since the log was opened, that it
-    /// lacks no committed record.
+    /// Whether another replica has confirmed, since this log was opened, that this log holds all
+    /// committed records. That replica must be the leader, or a follower that has all committed
+    /// records itself.
     pub(super) is_verified: bool,
     /// The durable log start.
     pub(super) stored_start: Offset,
     /// Number of pending jobs for the epochs file.
     epoch_jobs: usize,
-    /// The requested log start, applied once the log is synced that far.
+    /// The requested log start. It is applied once the log is synced up to that offset.
     pending_start: Offset,
     sync_running: bool,
     /// Monotonic time at which the oldest unsynced byte was written.
     unsynced_since_ms: Option<u64>,
     /// The offsets that the tier holds, possibly empty.
     pub(super) in_tier: Range<Offset>,
-    /// The leader's uncommitted records overlap the tier's, and are about to be discarded.
+    /// Whether this leader's uncommitted records are at offsets that the tier also holds. They are
+    /// about to be discarded in favour of the tier's records.
     pub(super) conflicts_with_tier: bool,
     /// Delete local copies of tiered segments immediately.
     pub(super) eager_local_deletion: bool,
@@ -41,8 +43,9 @@ pub(super) struct LocalLog {
 }
 
 impl LocalLog {
-    /// A freshly opened log is fully stored, because recovery syncs what it keeps. Only its tiered
-    /// part is known to be committed; the leader determines the rest.
+    /// Wraps a freshly opened log. All its records count as stored, because recovery syncs
+    /// everything it keeps. Only the records below the local start are known to be committed; the
+    /// high watermark for the rest comes from the leader.
     pub(super) fn new(log: Log, config: ReplicaConfig) -> LocalLog {
         LocalLog {
             class: DurabilityClass::new(config.durability),
@@ -63,12 +66,13 @@ impl LocalLog {
         }
     }
 
-    /// Returns the end of what this broker has stored as the durability class requires.
+    /// Returns the offset below which this broker has stored all records as the topic's durability
+    /// requires: synced to disk, or only written.
     pub(super) fn stored_end(&self) -> Offset {
         self.class.stored_end(self.log.end(), self.log.synced_end())
     }
 
-    /// Advances the high watermark and the commit mark.
+    /// Advances the high watermark, and the commit mark that persists it.
     pub(super) fn commit(&mut self, high_watermark: Offset) {
         self.high_watermark = self.high_watermark.max(high_watermark);
         self.committed.raise(high_watermark);
@@ -167,8 +171,8 @@ impl LocalLog {
         }
     }
 
-    /// Durability `replicated` acknowledges before syncing, but bounds how long data stays
-    /// unsynced.
+    /// Requests a sync if data has been unsynced for `background_sync_ms`. Durability `replicated`
+    /// acknowledges before syncing, and this bounds how long such data stays unsynced.
     fn sync_if_due(&self, context: &StepContext, outputs: &mut Vec<Output>) {
         let since = self.unsynced_since_ms;
         let due = since.is_some_and(|since| {
@@ -208,14 +212,16 @@ impl LocalLog {
         } else {
             self.log.reset_to(log_start, local_start, producers)?;
         }
-        // A leader only discards committed records.
+        // Everything below `local_start` is committed, because a leader removes only committed
+        // records from the start of its log.
         self.commit(local_start);
         self.stored_start = self.log.log_start();
         Ok(())
     }
 
-    /// Advances the log start once the log is synced that far. Otherwise a log that lost its tail
-    /// could start after its end, or in the middle of a batch.
+    /// Advances the log start to `to`, once the log is synced up to that offset. Otherwise, after a
+    /// crash that loses the unsynced tail, the log could start after its end or in the middle of a
+    /// batch.
     pub(super) fn move_start(&mut self, to: Offset, outputs: &mut Vec<Output>) {
         self.pending_start = self.pending_start.max(to);
         self.apply_pending_start(outputs);
@@ -248,7 +254,8 @@ impl LocalLog {
         }
     }
 
-    /// An earlier process may have stopped between moving the start and unlinking the segments.
+    /// Requests the deletion of segments below the log start. They exist if an earlier process
+    /// stopped after moving the log start but before unlinking them.
     pub(super) fn reclaim_leftovers(&self, outputs: &mut Vec<Output>) {
         if self.log.has_reclaimable_segment() {
             outputs.push(Output::NeedReclaim);

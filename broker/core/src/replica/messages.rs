@@ -16,12 +16,13 @@ pub struct Ticket(pub u64);
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct OrderStream(pub u64);
 
-/// A batch's position in its stream. It is appended only if the previous position of the same
-/// window was.
+/// A batch's position in its produce stream. The batch is appended only if the batch at the
+/// previous position of the same window was appended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Order {
     pub stream: OrderStream,
-    /// Incremented by the client after it has resolved a failure.
+    /// Identifies a run of batches in which one rejection also rejects all later batches. The
+    /// client increments it after it has handled a failure.
     pub window: u32,
     /// Counts the batches of (stream, partition, window) from 0.
     pub position: u64,
@@ -50,7 +51,8 @@ pub enum DuplicateMatch {
         /// The arrival time that the broker filled in.
         arrived_ms: i64,
     },
-    /// The first and last sequences match, whatever the bytes. Some clients restamp a retry.
+    /// The first and last sequences match, whatever the bytes. Some clients change the timestamps
+    /// when they retry a batch.
     SameSequences,
 }
 
@@ -67,7 +69,8 @@ pub struct Append {
     pub order: Option<Order>,
     /// The rule for recognizing an idempotent producer's retry.
     pub duplicate_match: DuplicateMatch,
-    /// Decides whether an unknown producer may resume with this batch.
+    /// The batch's position among its producer's outstanding batches. If the partition has no state
+    /// for the producer, this decides whether the producer may resume with this batch.
     pub pipeline: PipelinePosition,
 }
 
@@ -94,17 +97,20 @@ pub enum Input {
         followers: Vec<Peer>,
         /// The other in-sync and eligible replicas; `None` below the feature level at which a leader can resign.
         successors: Option<Vec<BrokerId>>,
-        /// Set if this replica is the only complete one, and the tier's head is older than the last unclean election.
+        /// Set if the tier's head was committed before the last unclean election, and no other
+        /// replica is in sync or eligible. The leader must then check whether its log conflicts
+        /// with the tier.
         unclean: Option<UncleanElection>,
     },
     /// Another broker leads the partition.
     Follow {
         /// Never decreases.
         epoch: LeaderEpoch,
-        /// The last leader epoch that began without some previously committed records. Commit marks
-        /// from before it are invalid.
+        /// The last leader epoch that started with a loss of committed records, as after an unclean
+        /// election. Commit marks recorded in earlier epochs are invalid.
         loss_epoch: LeaderEpoch,
-        /// This broker was removed from the replicas. It keeps its log until the leader has confirmed the records.
+        /// This broker is no longer a replica of the partition. It keeps its log until the leader
+        /// has confirmed that it has those records.
         is_leaving: bool,
     },
     /// A follower has sent a fetch to this leader.
@@ -127,8 +133,9 @@ pub enum Input {
     },
     /// An [`Output::MoveStart`] is durable. Carries its log start.
     StartMoved(Offset),
-    /// The partition's tier head, sent when the log is opened and on each commit, before any
-    /// accompanying role change. Local copies below its end may be deleted.
+    /// The partition's tier head. Sent when the log is opened and whenever a new head is committed.
+    /// If the role changes at the same time, this input comes first. Local copies below `end` may
+    /// be deleted.
     Tiered {
         /// First offset in the tier.
         start: Offset,
@@ -137,8 +144,9 @@ pub enum Input {
         /// Delete local copies immediately, because the tier is on the same disk.
         eager_local_deletion: bool,
     },
-    /// Total retention across the local disk and the tier, as decided by the tier's planner.
-    /// Ignored beyond the high watermark, and by non-leaders.
+    /// Advances the log start for retention, which the tier's planner computes over both the local
+    /// disk and the tier. Ignored if `start` is beyond the high watermark, or if this broker is not
+    /// the leader.
     Retain {
         /// The new log start. Has no effect unless it is above the current one.
         start: Offset,
@@ -158,10 +166,11 @@ pub struct StepContext {
     pub storage_full: bool,
     /// The wall clock is currently too unreliable for time-based retention.
     pub wall_clock_suspect: bool,
-    /// The broker's lease from the quorum has expired, so other brokers may have taken over its
-    /// leaderships.
+    /// The broker's lease from the quorum has expired, so other brokers may have taken over the
+    /// partitions that it leads.
     pub lease_expired: bool,
-    /// The quorum's last confirmation is recent enough for `acks=all` appends despite `lease_expired`.
+    /// Whether the broker's last confirmed exchange with the quorum is recent enough to keep
+    /// acknowledging `acks=all` appends although the lease has expired.
     pub within_grace: bool,
 }
 
@@ -170,7 +179,8 @@ pub struct StepContext {
 pub struct ProposedInSync {
     /// The proposing leader's epoch.
     pub leader_epoch: LeaderEpoch,
-    /// The partition epoch that the proposal is based on. It is rejected under any other.
+    /// The partition epoch that the proposal is based on. The proposal is rejected if the partition
+    /// epoch has changed since.
     pub partition_epoch: u32,
     /// The ISR members other than the leader.
     pub in_sync: Vec<Peer>,

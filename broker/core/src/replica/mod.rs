@@ -72,9 +72,10 @@ struct PublishedState {
 pub struct Replica {
     local: LocalLog,
     role: Role,
-    /// As of the last step.
+    /// The state that was published at the end of the last step.
     published: PublishedState,
-    /// As of the last step.
+    /// The follower's fetch request at the end of the last step, kept so that only changes are
+    /// output.
     fetch: Option<Fetch>,
 }
 
@@ -295,7 +296,8 @@ impl Replica {
         self.local.reclaim_leftovers(outputs);
     }
 
-    /// Asserts that the epoch increases: epochs never go back, and each has one leader.
+    /// Asserts that `epoch` is higher than the current one. Leader epochs never decrease, and each
+    /// has only one leader, so a change of role always comes with a new epoch.
     fn assert_newer_epoch(&self, epoch: LeaderEpoch) {
         let current = self.role.epoch();
         assert!(
@@ -341,7 +343,8 @@ impl Replica {
         self.role.log_match()
     }
 
-    /// Set while this replica leads with a log that no other complete replica has confirmed.
+    /// Returns `Some` while this replica is the leader but its log could be an old copy, because no
+    /// other replica with all committed records has confirmed it yet.
     pub fn unverified(&self) -> Option<UnverifiedLeader> {
         match &self.role {
             Role::Leader(leader) => leader.unverified(&self.local),

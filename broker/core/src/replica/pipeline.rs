@@ -1,9 +1,11 @@
 //! Tracks one idempotent producer's batches for one partition on one connection.
 //!
-//! Kafka accepts any sequence from a producer that a partition does not know, which lets producers
-//! survive a recreated topic. But that also lets a second batch overtake a rejected first one. The
-//! connection sees every batch and rejection in order, so it reports to the leader which case
-//! applies.
+//! Kafka accepts any sequence from a producer that a partition has no state for, which lets
+//! producers survive a recreated topic. But if the producer's first batch is rejected, that rule
+//! would accept its second batch and so reorder them.
+//!
+//! Only the connection sees all batches and rejections in order. It therefore gives each batch a
+//! [`PipelinePosition`], which tells the leader whether an earlier batch is still outstanding.
 
 /// The position of a batch among its producer's unacknowledged batches.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -16,8 +18,8 @@ pub enum PipelinePosition {
     /// No earlier batch is outstanding on this connection. One may be on a connection to a former
     /// leader.
     First,
-    /// The batch is resent. Clients resend their oldest batch first, so no earlier one is
-    /// outstanding anywhere.
+    /// The batch is a retry. Clients resend their oldest batch first, so no earlier batch is
+    /// outstanding on any connection.
     Resent,
 }
 
@@ -25,7 +27,8 @@ pub enum PipelinePosition {
 #[derive(Default, Debug)]
 pub struct Pipeline {
     in_flight: usize,
-    /// The last run of consecutive batches with retryable errors: its first sequence, and the one after it.
+    /// The sequence range of the latest run of consecutive batches that failed with retryable
+    /// errors: the first sequence, and the sequence after the last.
     rejected: Option<(i32, i32)>,
 }
 
@@ -62,7 +65,7 @@ impl Pipeline {
         self.rejected.is_some()
     }
 
-    /// Whether it equals a new pipeline and can be dropped.
+    /// Whether the pipeline has no state, so that it can be dropped.
     pub fn is_idle(&self) -> bool {
         self.in_flight == 0 && self.rejected.is_none()
     }

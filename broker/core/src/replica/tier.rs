@@ -22,8 +22,8 @@ use super::messages::{Output, StepContext};
 /// The view of a replica that the tier's planner and uploader use.
 #[derive(Clone)]
 pub struct TierView {
-    /// The durable log start. It must be durable, so that objects deleted below it are never
-    /// requested after a crash.
+    /// The durable log start. Objects below it may be deleted, so it must be durable: otherwise a
+    /// crash could move the log start back to records that no longer exist.
     pub log_start: Offset,
     /// First offset on the local disk. At least the log start.
     pub local_start: Offset,
@@ -57,7 +57,7 @@ impl LocalLog {
         let sealed = self.log.sealed(limit);
         let sealed_end = sealed.last().map_or(Offset::ZERO, |last| last.end_offset);
         TierView {
-            log_start: planted::instead(
+            log_start: planted::substitute(
                 Bug::StartNotDurable,
                 self.log.durable_log_start(),
                 self.log.log_start(),
@@ -72,11 +72,11 @@ impl LocalLog {
         }
     }
 
-    /// Nothing at or above this offset was uploaded from this log, because it could still be
-    /// replaced.
+    /// Returns the offset below which records are both committed and synced. Records at or above it
+    /// could still be replaced, so they are never uploaded from this log.
     fn uploadable_end(&self) -> Offset {
         let durable = self.high_watermark.min(self.log.synced_end());
-        planted::instead(Bug::UploadUnsynced, durable, self.log.end())
+        planted::substitute(Bug::UploadUnsynced, durable, self.log.end())
     }
 
     pub(super) fn on_tier_head(
@@ -98,15 +98,19 @@ impl LocalLog {
         self.in_tier.end.min(self.uploadable_end())
     }
 
-    /// Whether the tier has records that the log has lost, as all replicas can after a power
-    /// failure. A leader must then reset its log to the tier's end, or it would reuse their
-    /// offsets.
+    /// Whether the tier has records that the log lacks. This can happen when all replicas lose
+    /// their unsynced records in a power failure. A leader must then reset its log to the tier's
+    /// end, or it would assign those offsets again.
     pub(super) fn is_behind_tier(&self) -> bool {
         self.log.end() < self.in_tier.end || self.conflicts_with_tier
     }
 
-    /// A leader that this replica never copied from may have committed other records at the offsets of its uncommitted
-    /// tail, and uploaded them. The tier's records are committed, so they win.
+    /// Checks, after an unclean election, whether this log's uncommitted tail conflicts with the
+    /// tier.
+    ///
+    /// A former leader that this replica never fetched from may have committed and uploaded
+    /// different records at the same offsets. The tier's records are committed, so they take
+    /// precedence over the local ones.
     pub(super) fn compare_with_tier(&mut self, election: UncleanElection) {
         let committed = self.committed.before_loss(election.loss_epoch);
         self.conflicts_with_tier = self.log.last_epoch() < Some(election.tier_epoch)
@@ -123,7 +127,8 @@ impl LocalLog {
         Ok(())
     }
 
-    /// Only the leader moves the log start, and never beyond what is committed.
+    /// Advances the log start for retention, unless `start` is beyond the high watermark. Only the
+    /// leader calls this.
     pub(super) fn retain(&mut self, start: Offset, outputs: &mut Vec<Output>) {
         let may_move = !self.failed && start <= self.high_watermark;
         if may_move && start > self.log.log_start() {
@@ -131,8 +136,11 @@ impl LocalLog {
         }
     }
 
-    /// Whether total retention spans the disk and the tier, so that the tier's planner decides it.
-    /// Records that are only in the tier are detected even before the head is known.
+    /// Whether retention covers both the local disk and the tier, in which case the tier's planner
+    /// decides it.
+    ///
+    /// This is the case if tiering is enabled or the tier still holds records. A local start above
+    /// the log start reveals such records even before the tier head is known.
     pub(super) fn is_tiered(&self) -> bool {
         let tier_has_any = self.tiered_end().max(self.log.local_start()) > self.log.log_start();
         self.config.tiering || tier_has_any
@@ -148,7 +156,8 @@ impl LocalLog {
             }
         } else {
             LocalRetention {
-                // Immediate deletion does not depend on the clock.
+                // If the wall clock is unreliable, skip time-based retention. A retention of 0
+                // still applies, because it does not depend on the clock.
                 ms: self
                     .config
                     .local_retention_ms
@@ -157,7 +166,7 @@ impl LocalLog {
             }
         };
         let uploadable_end = self.uploadable_end();
-        let tiered_end = planted::instead(Bug::DropBeforeHead, self.tiered_end(), uploadable_end);
+        let tiered_end = planted::substitute(Bug::DropBeforeHead, self.tiered_end(), uploadable_end);
         let Some(to) = self
             .log
             .plan_local_retention(context.now, tiered_end, retention)

@@ -164,9 +164,9 @@ impl Disk for OsDisk {
 
 struct OsFile {
     file: File,
-    /// Whether a sync has failed. The kernel reports a failure only once, so one of two concurrent
-    /// callers would take lost data for durable. Syncs are therefore serialized, and all fail after
-    /// the first failure.
+    /// Whether a sync has failed. The kernel reports a write-back failure only once, so with two
+    /// concurrent syncs one would succeed although data was lost. This mutex therefore serializes
+    /// syncs, and after the first failure every later sync fails too.
     sync_has_failed: Mutex<bool>,
 }
 

@@ -173,7 +173,7 @@ fn a_listing_is_sorted_and_flags_directories(disk: &dyn Disk) {
     disk.create_dir_all(Path::new("d/b/c"))
         .expect("directories");
     disk.create_dir_all(Path::new("d/b"))
-        .expect("no error if it is there");
+        .expect("an existing directory is not an error");
     create(disk, "d/z");
     create(disk, "d/a");
     let expected =
@@ -198,10 +198,10 @@ fn a_rename_replaces_a_file(disk: &dyn Disk) {
     assert_eq!(
         read(&*old),
         b"old",
-        "the replaced file stays usable where it is open"
+        "the replaced file stays usable through its open handle"
     );
     new.write_at(&[b"NEW"], 0)
-        .expect("the renamed file does too");
+        .expect("the renamed file stays usable through its open handle");
     assert_eq!(read(&*create(disk, "old")), b"NEW");
     let missing_parent = disk.rename(Path::new("old"), Path::new("no/parent"));
     assert_eq!(kind(missing_parent), Some(io::ErrorKind::NotFound));
@@ -282,7 +282,7 @@ fn a_removed_file_stays_usable_through_open_handles(disk: &dyn Disk) {
     assert_eq!(
         read(&*create(disk, "f")),
         b"",
-        "a new file of that name is another one"
+        "a new file with the same name is a different file"
     );
 }
 

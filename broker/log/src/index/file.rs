@@ -13,7 +13,8 @@ use std::sync::Arc;
 
 const OFFSET_MAGIC: [u8; 4] = *b"HWIX";
 const TIME_MAGIC: [u8; 4] = *b"HWT2";
-/// The same layout, with timestamps that ignore batches with an unset maximum.
+/// Magic number of time indexes written by older releases. The layout is the same, but the
+/// timestamps ignore batches whose header has no maximum timestamp.
 const LEGACY_TIME_MAGIC: [u8; 4] = *b"HWTX";
 /// Header size: the frame header (16), then base offset, end offset, segment size, largest
 /// timestamp and entry count.
@@ -231,8 +232,8 @@ pub(crate) fn load(
         return Ok(None);
     };
     let mut times = IndexFile::open_time_index(env, key, base, end, segment_bytes)?;
-    // An append must not wait for a segment scan. The first timestamp lookup corrects the
-    // timestamps.
+    // Fall back to a time index from an older release. Rebuilding it here would make an append wait
+    // for a scan of the segment, so the first timestamp lookup corrects its timestamps instead.
     let has_legacy_times = times.is_none();
     if has_legacy_times {
         let path = files::offset_path(key, base, TIME_INDEX);

@@ -34,7 +34,8 @@ pub(crate) struct SegmentIndex {
     pub(crate) entries: Vec<Entry>,
     /// Largest timestamp of all records.
     pub(crate) max_timestamp_ms: i64,
-    /// Loaded from files of an older release, whose timestamps ignore batches with an unset maximum.
+    /// Whether the index was loaded from files written by an older release. Those files ignore
+    /// batches whose header has no maximum timestamp, so their timestamps may be too low.
     pub(crate) has_legacy_times: bool,
     /// Minimum number of segment bytes between two entries.
     interval_bytes: u64,
@@ -66,8 +67,9 @@ impl SegmentIndex {
         self.max_timestamp_ms = self.max_timestamp_ms.max(max_timestamp_ms);
     }
 
-    /// Raises legacy timestamps to those found by a scan. Batches appended after the scan started
-    /// are already indexed correctly.
+    /// Corrects the timestamps of an index from an older release (see `has_legacy_times`) by
+    /// raising them to the values in `scanned`, an index rebuilt from the segment. Batches appended
+    /// after the scan started are already indexed correctly.
     pub(crate) fn correct_times(&mut self, scanned: &SegmentIndex) {
         for entry in &mut self.entries {
             let at = scanned
@@ -88,7 +90,9 @@ impl SegmentIndex {
                 at += 1;
                 at % 2 == 0
             });
-            // Batches may be larger than the interval, so double the actual average distance.
+            // Half of the entries were dropped, so double the interval. Batches larger than the
+            // interval space the entries further apart than configured; in that case double the
+            // actual average distance.
             let distance_bytes = u64::from(entry.position) / INDEX_ENTRIES_MAX as u64;
             self.interval_bytes = self.interval_bytes.max(distance_bytes).saturating_mul(2);
         }

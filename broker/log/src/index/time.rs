@@ -3,8 +3,9 @@
 use crate::checksum::crc32c;
 use crate::files::FieldReader;
 
-/// One entry: no record of the segment below `relative_offset` has a timestamp above `max_before_ms`. Timestamps need
-/// not be monotonic; this running maximum is.
+/// A time index entry: no record of the segment below `relative_offset` has a timestamp above
+/// `max_timestamp_before_ms`. Record timestamps may go up and down, but this running maximum never
+/// decreases, so the entries can be binary-searched.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TimeEntry {
     pub(crate) relative_offset: u32,

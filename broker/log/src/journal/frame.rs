@@ -15,7 +15,8 @@ const ITEM_BYTES: usize = 56;
 const BLOCK_MAGIC: [u8; 4] = *b"HWJB";
 const MAGIC: [u8; 3] = *b"HWJ";
 const VERSION: u8 = 1;
-/// Size of a block header without padding: a small-file frame with an 8-byte payload.
+/// Size of a block header without padding: the 16-byte header of the generic file framing
+/// (`crate::frame`), followed by the 8-byte salt.
 const BLOCK_FRAME_BYTES: usize = 24;
 const KIND_RUN: u32 = 1;
 const KIND_FORGET: u32 = 2;
@@ -80,7 +81,7 @@ impl FrameBuilder {
     /// Returns the encoded frame.
     pub(super) fn finish(self, salt: u64, number: u64, live_from: u64) -> Vec<u8> {
         let FrameBuilder { mut bytes, items } = self;
-        let payload = u32::try_from(bytes.len() - HEADER_BYTES).expect("a block is smaller");
+        let payload = u32::try_from(bytes.len() - HEADER_BYTES).expect("a frame is smaller than 4 GiB");
         let mut header = Vec::with_capacity(HEADER_BYTES);
         header.extend_from_slice(&MAGIC);
         header.push(VERSION);
@@ -197,7 +198,8 @@ pub(super) fn parse_items(frame: &[u8]) -> Option<Vec<Item>> {
 /// The header stored at both the start and the end of a block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct BlockHeader {
-    /// Repeated in each frame of the block.
+    /// Random value that every frame of the block repeats, so that record data cannot be mistaken
+    /// for a frame.
     pub(super) salt: u64,
 }
 

@@ -19,8 +19,9 @@ pub struct JournalReport {
     pub frames: u64,
     /// Bytes written to segments.
     pub bytes: u64,
-    /// Number of needed frames that are unreadable. Records held only by them are lost: below a
-    /// sync mark, the partition reports data loss; above it, the log ends before them.
+    /// Number of frames that were needed for replay but are unreadable. Records stored only in
+    /// those frames are lost. If they are below the partition's sync mark, the partition reports
+    /// data loss; otherwise its log is truncated before them.
     pub frames_lost: u64,
 }
 
@@ -32,8 +33,9 @@ type Segments = HashMap<PathBuf, Option<Arc<dyn DiskFile>>>;
 /// Maximum number of segments open at once.
 const SEGMENTS_OPEN_MAX: usize = 512;
 
-/// A frame's header, its location and the partitions that it invalidates. Holds no payload, because
-/// a whole journal's frames are kept in memory.
+/// A frame's header, its location, and the partitions whose earlier frames it excludes from replay.
+/// The payload is not included, because one of these is kept in memory for every frame of a
+/// journal.
 struct FrameRef {
     header: FrameHeader,
     block: usize,
@@ -64,8 +66,8 @@ pub(super) fn replay(
         replay.replay_journal(blocks)?;
     }
     replay.finish(marks)?;
-    // Remove all blocks atomically: replaying only some could restore data that the others
-    // invalidate.
+    // Remove all blocks at once by renaming the directory. If a crash left only some blocks, the
+    // next replay could restore data that a frame in a removed block had invalidated.
     disk.rename(dir, done)
         .map_err(LogError::io("rename", dir))?;
     let root = Path::new("");
@@ -201,7 +203,7 @@ impl Replay<'_> {
             let is_behind = match marks.get(key) {
                 MarkState::Valid { synced_end } => synced_end < end,
                 MarkState::Absent => true,
-                // Recovery treats the whole log as below the mark.
+                // No need to raise a lost mark: recovery then treats the whole log as synced.
                 MarkState::Lost => false,
             };
             if is_behind {
@@ -226,8 +228,8 @@ fn sync_all(segments: &mut Segments) -> Result<(), LogError> {
     Ok(())
 }
 
-/// Reads a journal's salt from any block header. If there is no valid header, none was synced, and
-/// so no frame was either.
+/// Reads a journal's salt from the first valid block header. Returns `None` if there is none.
+/// Headers are synced before the first frame is written, so the journal then has no durable frames.
 fn read_salt(blocks: &[Block]) -> Result<Option<u64>, LogError> {
     for (path, file) in blocks {
         let read_error = || LogError::io("read", path);
@@ -263,8 +265,8 @@ fn scan_frames(
     let mut at = HEADER_BYTES;
     while let Some(rest) = bytes.get(at..).filter(|rest| !rest.is_empty()) {
         let Some(header) = frame::parse_header(rest, salt) else {
-            // A needed frame may follow torn, damaged or old data. The caller filters frames by
-            // number.
+            // Keep scanning: a needed frame may follow torn, damaged or old data. The caller drops
+            // obsolete frames by their number.
             at += ALIGN_BYTES;
             continue;
         };

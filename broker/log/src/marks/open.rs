@@ -39,8 +39,9 @@ impl MarkStore {
     pub fn open(disk: Arc<dyn Disk>, shards: usize) -> Result<MarkStore, LogError> {
         assert!(shards > 0, "there is at least one shard");
         let (mut in_use, mut retired) = (Vec::new(), Vec::new());
-        // The directory is made durable before the first topic, so topics without it mean that it
-        // was lost. Persist that fact before recreating the directory, for later startups.
+        // The marks directory is made durable before the first topic is created, so if topics exist
+        // without it, it was lost. Record the loss in a marker file before recreating the
+        // directory, or a later startup could not detect it.
         let is_missing = exists(&*disk, LOST_FILE)?
             || (!exists(&*disk, MARKS_DIR)? && exists(&*disk, TOPICS_DIR)?);
         if is_missing {
@@ -68,8 +69,8 @@ impl MarkStore {
     /// `Absent` again. Call this once all partitions are open and the lost marks have been
     /// rewritten. Blocking.
     pub fn clear_unreadable(&self) -> Result<(), LogError> {
-        // Sync the rewritten marks first: after a crash, either they or the evidence of the loss
-        // must exist.
+        // Sync the rewritten marks before clearing the damage. Otherwise a crash could leave a
+        // partition with neither a mark nor any sign that its mark was lost.
         (0..self.shards.len()).try_for_each(|shard| self.sync(shard))?;
         let mut unreadable = self.lock_unreadable();
         for (shard, pair) in unreadable.pairs.drain(..) {

@@ -23,8 +23,8 @@ pub(super) fn slot_position(pair: u64, side: u8) -> u64 {
     page * PAGE_PAIR_BYTES + u64::from(side) * PAGE_BYTES + index * SLOT_BYTES as u64
 }
 
-/// A mark file. Invariant: for each pair in use, the slot `durable_side` is durable, and is not
-/// overwritten until the other slot is durable too.
+/// An open mark file. Invariant: in each slot pair in use, the slot named by `durable_side` is
+/// durable, and it is not overwritten until the other slot is durable too.
 pub(super) struct Shard {
     pub(super) file: Arc<dyn DiskFile>,
     entries: BTreeMap<PartitionKey, Entry>,
@@ -32,15 +32,16 @@ pub(super) struct Shard {
     free: Vec<u64>,
     /// Capacity of the file, in pairs.
     pairs: u64,
-    /// Write counter; the source of the sequence numbers in `Entry::unsynced` and `cleared`.
+    /// Number of writes so far. Each write is identified by the value of this counter after it;
+    /// `Entry::unsynced` and `cleared` store such write numbers.
     writes: u64,
     /// Partitions with an unsynced mark. May contain duplicates and removed partitions.
     dirty: Vec<PartitionKey>,
-    /// Cleared pairs with the number of the clearing write. A pair is free once that write is
-    /// synced.
+    /// Pairs that were zeroed, each with the number of the write that did so. A pair becomes free
+    /// once that write is synced.
     cleared: Vec<(u64, u64)>,
-    /// Synced end offsets not written because the disk was full. Any later mark of the partition
-    /// supersedes the entry.
+    /// Synced end offsets that could not be written because the disk was full. An entry is dropped
+    /// when any later mark of its partition is written.
     pub(super) deferred: BTreeMap<PartitionKey, Offset>,
 }
 
@@ -60,7 +61,8 @@ impl Entry {
 }
 
 impl Shard {
-    /// Wraps a file with capacity for `pairs`. All pairs are unavailable until adopted.
+    /// Wraps a file that has space for `pairs` slot pairs. No pair is used until it is registered
+    /// with `adopt` or `adopt_free`.
     pub(super) fn new(file: Arc<dyn DiskFile>, pairs: u64) -> Shard {
         Shard {
             file,
@@ -205,8 +207,8 @@ impl Shard {
     /// Extends the file to hold all its pairs.
     pub(super) fn set_len(&self) -> io::Result<()> {
         let len = self.pairs / PAIRS_PER_PAGE * PAGE_PAIR_BYTES;
-        // Preallocate, so that a full disk fails a new partition but never the mark of an existing
-        // one.
+        // Preallocate the space, so that a full disk can prevent adding a partition, but not
+        // updating the mark of an existing one.
         self.file.allocate(len)?;
         self.file.truncate(len)
     }
@@ -220,7 +222,8 @@ impl Shard {
             self.pairs -= PAIRS_PER_PAGE;
             return Err(error);
         }
-        // Lowest first, so that a file with few partitions touches few pages.
+        // Push in reverse, so that the lowest pair is allocated first and a file with few
+        // partitions touches few pages.
         self.free
             .extend((self.pairs - PAIRS_PER_PAGE..self.pairs).rev());
         Ok(self.free.pop().expect("a page of pairs was just added"))

@@ -31,8 +31,8 @@ fn valid(end: u64) -> MarkState {
     }
 }
 
-/// A disk with the synced mark `end(number)` for each of `count` partitions. Both slots are filled;
-/// the older one holds an end lower by one.
+/// Returns a disk on which each of `count` partitions has the synced mark `end(number)`. Each mark
+/// has two slots, and both are filled: the older slot holds `end(number) - 1`.
 fn with_marks(count: u32, shards: usize, end: impl Fn(u32) -> u64) -> SimDisk {
     let disk = SimDisk::new(7);
     let store = open(&disk, shards);
@@ -72,8 +72,8 @@ struct Model {
     synced: BTreeMap<u32, Option<u64>>,
     /// Marks written since the last sync. `None` is a removal.
     since: BTreeMap<u32, Vec<Option<u64>>>,
-    /// Marks synced earlier, which the older slot may still hold after a removal has cleared the
-    /// newer one.
+    /// Marks that were synced earlier. A removal clears the newer slot first, so after a crash the
+    /// older slot may still hold one of these.
     older: BTreeMap<u32, Vec<u64>>,
 }
 
@@ -192,7 +192,8 @@ fn a_mark_written_during_a_sync_does_not_count_as_synced() {
         assert!(shard.is_dirty());
         shard.write(&mark(4, 4)).unwrap();
     }
-    // Whatever happened to the slot written last, the durable one is still there.
+    // A crash may lose or tear the slot that was written last, but the other slot, which is
+    // durable, must remain valid.
     for seed in 0..50 {
         let store = open(&disk.crash(Survival::Seeded(seed)), 1);
         assert!(
@@ -243,7 +244,7 @@ fn any_bit_flip_leaves_each_partition_its_mark_or_the_previous_one() {
     let bytes = disk.read(&path).unwrap();
     for bit_index in 0..bytes.len() * 8 {
         let (byte, bit) = (bit_index / 8, (bit_index % 8) as u8);
-        // The release build tests every bit.
+        // Debug builds test only a sample of the bits. Release builds test all of them.
         let in_use = byte % 4096 < 6 * slot::SLOT_BYTES;
         if cfg!(debug_assertions) && (!in_use || byte as u8 % 8 != bit) {
             continue;
@@ -289,8 +290,8 @@ fn with_both_slots_bad_a_mark_is_lost_until_unreadable_slots_are_cleared() {
         "the owner of the damaged slots is unknown"
     );
 
-    // The engine opens its logs, rewrites their marks, and clears the unreadable slots. Recovery
-    // from a crash before that finds either the loss or the mark.
+    // Do what startup does: rewrite the lost mark, then clear the unreadable slots. After a crash
+    // at any point, the mark must be either still lost or the new value, never absent.
     disk.record_snapshots();
     write(&store, 2, 70).unwrap();
     store.clear_unreadable().unwrap();
@@ -323,7 +324,7 @@ fn truncated_file_reports_marks_as_lost_and_never_as_absent() {
     let len = disk.read(&path).unwrap().len() as u64;
     assert_eq!(len, 2 * shard::PAGE_PAIR_BYTES);
     for length in (1..len).filter(|length| length % shard::PAGE_PAIR_BYTES != 0) {
-        // The release build tests every length.
+        // Debug builds test only a sample of the lengths. Release builds test all of them.
         if cfg!(debug_assertions) && length % 64 != 0 && length % 61 != 0 {
             continue;
         }

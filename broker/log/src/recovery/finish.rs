@@ -81,7 +81,8 @@ impl Recovery<'_> {
         Ok(Some(log))
     }
 
-    /// Syncs the recovered tail, because it will be reported as synced.
+    /// Syncs the recovered tail. The opened log reports all its records as synced, but after a
+    /// process crash some may be only in the page cache.
     fn sync(&self) -> Result<(), LogError> {
         let env = &self.opener.env;
         for segment in self

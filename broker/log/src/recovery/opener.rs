@@ -75,7 +75,8 @@ impl LogOpener {
         let Some(producers) = producers else {
             return Ok(None);
         };
-        // A delete-records request may have moved the start since.
+        // A delete-records request may have advanced the log start since the `state` file was
+        // written, so use the higher of the two.
         let (starts, durable) = match self.read_start()? {
             StartFile::Valid(file) => (
                 StartOffsets::new(file.log.max(state.log_start), file.local),
@@ -113,7 +114,8 @@ impl LogOpener {
         Ok(Some(self.build_log(parts)))
     }
 
-    /// Returns the `state` file, if it matches the sync mark and the segment names.
+    /// Returns the contents of the `state` file, if its end offset equals the sync mark and it
+    /// lists exactly the segments in the directory.
     fn closed_state(&self) -> Result<Option<ClosedState>, LogError> {
         if !self.files.state {
             return Ok(None);

@@ -14,7 +14,8 @@ pub struct RecoveryReport {
     pub damaged: Vec<Range<Offset>>,
     /// The epochs file was damaged and was rebuilt from the batches.
     pub epochs_rebuilt: bool,
-    /// Both mark slots were unreadable, so the whole recovered log is treated as below the mark.
+    /// The sync mark was unreadable in both of its slots, so recovery assumed that the whole log
+    /// had been synced.
     pub mark_lost: bool,
     /// The `start` file was damaged, so records removed by delete-records may be visible again. The
     /// first local offset becomes the log start; if the tier holds older records, see

@@ -33,8 +33,8 @@ pub(super) fn recover(opener: LogOpener) -> Result<(Log, RecoveryReport), LogErr
     };
     opener.remove_temporary_files()?;
     loop {
-        // If the device contradicts the page cache, the log is truncated there and recovery runs
-        // again.
+        // Recovery ends by re-reading the tail from the device. If that differs from the page
+        // cache, the log is truncated at the difference and recovery runs again.
         let recovered = Recovery::begin(&opener, &mut report)?.run()?;
         if let Some(log) = recovered {
             return Ok((log, report));
@@ -43,8 +43,9 @@ pub(super) fn recover(opener: LogOpener) -> Result<(Log, RecoveryReport), LogErr
 }
 
 impl LogOpener {
-    /// Removes temporary files. A stale `state` file stays until the next shutdown overwrites it:
-    /// it is ignored after an unclean shutdown, and removing ten thousand takes seconds.
+    /// Removes temporary files. A stale `state` file is left for the next shutdown to overwrite: it
+    /// is ignored after an unclean shutdown anyway, and removing it from ten thousand partitions
+    /// takes seconds.
     fn remove_temporary_files(&self) -> Result<(), LogError> {
         self.files
             .temporary
@@ -77,16 +78,18 @@ pub(super) struct Recovery<'a> {
     pub(super) damaged: Vec<Range<Offset>>,
     /// The log end offset as scanned so far.
     pub(super) end: Offset,
-    /// Start of the data above the mark: segment index, position and offset.
+    /// Location of the first batch at or above the sync mark: segment index, byte position and
+    /// offset.
     pub(super) above_mark: Option<(usize, u64, Offset)>,
-    /// Whether any file other than derived ones was changed.
+    /// Whether recovery has changed a file that cannot be rebuilt (unlike an index), so that a sync
+    /// is needed.
     pub(super) changed: bool,
 }
 
 /// The reason why the scan of a segment stopped.
 enum ScanOutcome {
-    /// Reached the segment's end, or damage that extends to the next segment. Continue with that
-    /// one.
+    /// The scan reached the segment's end, or damage that extends to the next segment. Continue
+    /// with the next segment.
     Next,
     /// Nothing valid follows: the log ends in this segment.
     End,
@@ -130,8 +133,8 @@ impl<'a> Recovery<'a> {
         let mut durable = StartOffsets::default();
         let starts = match opener.read_start()? {
             StartFile::Valid(starts) => {
-                // The file may have been renamed but not synced, and segments below the start are
-                // about to be deleted.
+                // The `start` file may have been renamed into place without a directory sync. Sync
+                // it now, because the segments below the start are about to be deleted.
                 if first.is_some_and(|first| first < starts.local) {
                     opener
                         .env
@@ -139,14 +142,16 @@ impl<'a> Recovery<'a> {
                         .sync_dir(&dir)
                         .map_err(LogError::io("sync", &dir))?;
                 }
-                // Lower records were deleted or tiered. Their offsets are never reused, regardless
-                // of the mark.
+                // Records below the local start were deleted or moved to the tier. Their offsets
+                // must never be reused, so the log reaches at least that far even if the sync mark
+                // is lower.
                 mark = mark.max(starts.local);
                 durable = starts;
                 starts
             }
-            // If the start never moved, the log starts at 0, so a later first segment means that
-            // segments are missing. That does not hold if the mark never reached that segment.
+            // Without a `start` file the start never moved, so the log starts at 0. If the first
+            // segment starts later, the missing offsets are reported as damage. If the sync mark is
+            // below that segment, though, the `start` file is assumed lost (next arm).
             StartFile::Absent if first.is_none_or(|first| mark >= first) => StartOffsets::default(),
             StartFile::Absent | StartFile::Damaged => {
                 report.start_lost = true;
@@ -173,8 +178,8 @@ impl<'a> Recovery<'a> {
         })
     }
 
-    /// Returns the log, or `None` if the device contradicted the page cache and the log was
-    /// truncated there.
+    /// Returns the log, or `None` if recovery must run again because the data on the device
+    /// differed from the page cache and the log was truncated there.
     fn run(mut self) -> Result<Option<Log>, LogError> {
         let scan_from = self.scan_from();
         for at in 0..scan_from {
@@ -199,7 +204,8 @@ impl<'a> Recovery<'a> {
                 }
             }
         }
-        // After a crash in `Log::reset_to`, the segments still belong to the old log.
+        // After a crash during `Log::reset_to`, the scanned segments still belong to the old log.
+        // Take the producer state from the snapshot that the reset wrote at the local start.
         if Offset::ZERO < self.starts.local
             && self.end <= self.starts.local
             && let Some(producers) = self.opener.read_producers(self.starts.local)?
@@ -244,12 +250,13 @@ impl<'a> Recovery<'a> {
         let Some(&SegmentFile { base, len }) = self.segment_files.get(at) else {
             return Ok(());
         };
-        // A next segment exists, because the first segment to scan comes later.
+        // There is always a next segment here, because this one precedes the first segment to scan.
         let next = self.next_base(at).unwrap_or(self.mark);
         let header = read_header(&*env.disk, key, base)?;
-        // An index that leaves a gap may be a stale one from before a truncation, restored by a
-        // crash and matching the length by chance. Only the batches show what is missing.
-        let is_contiguous = |end| planted::instead(Bug::TrustOldIndex, end == next, end <= next);
+        // Trust the index only if it ends where the next segment starts. Otherwise it may be a
+        // stale index from before a truncation, which a crash brought back and whose length matches
+        // by chance. Only a scan of the batches shows which offsets are really missing.
+        let is_contiguous = |end| planted::substitute(Bug::TrustOldIndex, end == next, end <= next);
         let matching_header =
             header.filter(|header| header.segment_bytes == len && is_contiguous(header.end_offset));
         let Some(header) = matching_header else {
@@ -265,8 +272,8 @@ impl<'a> Recovery<'a> {
         Ok(())
     }
 
-    /// Records as damage any offsets missing before a segment that starts at `base`, below the
-    /// mark.
+    /// Records the offsets between the end so far and `base` as damaged. `base` is the base offset
+    /// of the next segment, and is at or below the sync mark.
     fn record_gap(&mut self, base: Offset) {
         if self.end < base {
             self.record_damage(self.end..base);
@@ -351,7 +358,8 @@ impl<'a> Recovery<'a> {
                     let end = match next_base {
                         Some(next) if next <= self.mark => next,
                         _ if self.mark == Offset::MAX => {
-                            // The log's end is unknown, so invalid data is treated as a torn tail.
+                            // The sync mark is lost, so the log's true end is unknown. Treat the
+                            // invalid data as a torn tail.
                             self.truncate_segment(&*file, base, position, len, offset)?;
                             break (ScanOutcome::End, position);
                         }
@@ -471,8 +479,8 @@ impl<'a> Recovery<'a> {
             append_times: &self.append_times,
         };
         let (producers, from) = replay.producers(&opener.files.producers, base)?;
-        // Overwrite the state from earlier segments that had to be scanned: the replay has covered
-        // them too.
+        // Scanning an earlier segment to rebuild its index may have built up some producer state.
+        // Replace it: the replay covers those segments too.
         self.producers = producers;
         self.report.producers_rebuilt = from != base;
         Ok(())

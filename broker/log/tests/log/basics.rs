@@ -67,8 +67,8 @@ fn state_file_that_contradicts_the_mark_is_ignored() {
         "removed at the first change"
     );
     drop(log);
-    // The removal was not synced and the second batch is lost to damage, so the old state file
-    // matches the segment.
+    // Simulate a crash in which the removal of the state file was not durable, and damage that cuts
+    // off the second batch. The old state file then matches the segment again.
     fixture.disk.put(&path, &old);
     let first = fixture.env.disk.open(&segment, false).unwrap();
     let half = BatchHeader::decode(&fixture.disk.read(&segment).unwrap());

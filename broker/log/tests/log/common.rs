@@ -120,8 +120,8 @@ impl Fixture {
         log.append(batch, epoch, NOW).unwrap()
     }
 
-    /// Does what the driver does: syncs, reports the sync, and writes the mark. Also syncs the
-    /// mark.
+    /// Syncs the log as the broker does: runs the sync job, reports it to the log, and writes the
+    /// sync mark. Unlike the broker, also syncs the mark immediately.
     pub(crate) fn sync(&self, log: &mut Log) {
         if let Some(job) = log.sync_job() {
             job.run().unwrap();

@@ -1,5 +1,5 @@
-//! Crashes after every disk call of a history that uses every operation, and again during each
-//! recovery.
+//! Runs a history that uses every log operation, and simulates a crash after each of its disk calls
+//! and again during each recovery.
 
 use crate::common::{Fixture, KEY, NOW, batch_of_values, config, is_exhaustive, values};
 use headwater_log::sim::{SimDisk, Survival};
@@ -27,7 +27,8 @@ struct History {
     fixture: Fixture,
     log: Option<Log>,
     guarantees: Guarantees,
-    /// The disk after each call, with the guarantees that hold throughout that call.
+    /// A snapshot of the disk after each disk call, with the guarantees that hold throughout that
+    /// call.
     images: Vec<(SimDisk, Guarantees)>,
     now: Now,
     next_value: u64,
@@ -56,7 +57,7 @@ impl History {
         self.log.as_mut().unwrap()
     }
 
-    /// Collects the images of the last operation, with the guarantees that held during it.
+    /// Collects the disk snapshots of the last operation, with the guarantees that held during it.
     fn collect_images(&mut self) {
         let images = self.fixture.disk.take_snapshots();
         let with_guarantees = images
@@ -143,7 +144,7 @@ impl History {
         self.collect_images();
     }
 
-    /// Runs every log operation, and returns all crash images.
+    /// Runs every log operation, and returns the disk snapshot after each disk call.
     fn run_all_operations() -> Vec<(SimDisk, Guarantees)> {
         let mut history = History::new();
         history.epoch(1);

@@ -40,7 +40,6 @@ struct Scenario {
     /// Indexed by offset.
     values: Vec<u64>,
     log_start: u64,
-    /// The sync mark.
     mark: u64,
     end: u64,
 }
@@ -60,7 +59,8 @@ struct ReadResult {
 
 impl Scenario {
     /// Builds four segments, the last larger than 64 KiB, with three epochs, two producers and a
-    /// log start inside a batch. With `tail`, the last ten batches are not synced.
+    /// log start inside a batch. If `has_unsynced_tail` is set, the last ten batches are not
+    /// synced.
     fn new(tail: bool, closed: bool) -> Scenario {
         let fixture = Fixture::new();
         let mut settings = config();
@@ -359,7 +359,8 @@ fn batch_nested_in_a_record_is_not_mistaken_for_a_log_batch() {
     let mut log = fixture.open(config());
     let epoch = log.last_epoch().unwrap();
     fixture.append(&mut log, &batch_of_values(&[1]));
-    // Exactly what the scan would look for if the enclosing batch were damaged.
+    // The embedded batch has exactly the offset and epoch that the recovery scan would look for if
+    // the enclosing batch were damaged.
     let inner = batch_of_values(&[666]).stamped(Offset::new(2), epoch);
     let mut builder = BatchBuilder::new(Compression::None);
     for value in [b"2".as_slice(), inner.bytes(), b"4"] {
@@ -674,8 +675,8 @@ fn stale_index_of_a_segment_with_the_same_length_is_not_trusted() {
         fixture.sync(&mut log);
         fixture.disk.clone()
     };
-    // A crash after a truncation can restore the index that the segment had when it held another
-    // batch.
+    // A crash after a truncation can bring back a stale index, written when the segment held a
+    // different batch of the same size.
     let (old, disk) = (written(&one), written(&two));
     for extension in ["index", "timeindex"] {
         let path = Log::dir(KEY).join(format!("{:020}.{extension}", 0));

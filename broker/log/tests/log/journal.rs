@@ -170,11 +170,12 @@ fn history() -> History {
     let mut history = History::new();
     for round in 0..30 {
         for index in 0..PARTITIONS {
-            // Now and then one partition is idle, and once one gets more than a segment holds.
+            // Each partition is idle in every fourth round. In one round, a partition gets more
+            // batches than fit in a segment.
             if (round + index) % 4 != 0 {
                 let batches = match (round, index) {
                     (5, 1) => 40,
-                    // More than one frame holds.
+                    // More batches than fit in one journal frame.
                     _ if round % 5 == 2 => 6,
                     _ => 1 + index,
                 };
@@ -294,8 +295,8 @@ fn a_damaged_frame_is_reported_and_loses_only_its_own_records() {
     let mut history = History::new();
     history.rounds(6);
     let path = Path::new("journal/shard-0-0");
-    // The first round synced the segment files directly, because their names were new. Corrupt the
-    // second frame.
+    // The first round synced the segment files directly, because their directory entries were not
+    // yet durable. Corrupt the second frame.
     let disk = history.fixture.disk.crash(Survival::Nothing);
     let bytes = disk.read(path).unwrap();
     let frames: Vec<usize> = (64..bytes.len() - 64)
@@ -336,7 +337,8 @@ fn records_that_look_like_journal_frames_are_not_replayed() {
     let disk = history.fixture.disk.crash(Survival::Nothing);
     let path = Path::new("journal/shard-0-0");
     let mut bytes = disk.read(path).unwrap();
-    // A frame of another journal, after a torn one, that marks all earlier frames as obsolete.
+    // Plant a frame from another journal after a torn frame. If it were accepted, it would mark all
+    // earlier frames as obsolete.
     let frame = bytes[64..128].to_vec();
     bytes[2048..2112].copy_from_slice(&frame);
     bytes[2048 + 16..2048 + 24].copy_from_slice(&u64::MAX.to_le_bytes());
@@ -503,7 +505,8 @@ fn a_segment_created_during_a_sync_has_its_name_synced_before_it_is_journaled() 
         if !journaled {
             job.run().unwrap();
         }
-        // This append starts a segment after the sync has run, but before the log learns of that.
+        // This append starts a new segment after the sync has run, but before the log is told that
+        // the sync has completed.
         fixture.append(&mut log, &batch_of_values(&[confirmed]));
         log.synced(job.end);
         fixture.env.marks.write(0, &[(job.key, job.end)]).unwrap();
@@ -536,7 +539,8 @@ fn the_number_of_segments_awaiting_a_checkpoint_is_limited() {
         let opened = Log::open(&fixture.env, key(index), config(), NOW, false);
         let (mut log, _) = opened.unwrap();
         fixture.start_epoch(&mut log, 5);
-        // Sync the file names first.
+        // Sync once first, so that the new files' directory entries are durable and later appends
+        // can be journaled.
         fixture.append(&mut log, &batch_of_values(&[0]));
         fixture.sync(&mut log);
         fixture.append(&mut log, &batch_of_values(&[1]));

@@ -306,7 +306,7 @@ fn a_log_start_kept_by_a_clean_shutdown_unlinks_nothing_until_it_is_durable() {
         assert_eq!(log.log_start(), Offset::new(500));
         assert!(!log.reclaim(usize::MAX).unwrap());
         assert_eq!(log.segment_count(), segments);
-        // Another job makes it durable.
+        // Running another start job makes the log start durable.
         let start = log.log_start();
         log.advance_start(start).unwrap().run().unwrap();
         while log.reclaim(1).unwrap() {}

@@ -56,7 +56,7 @@ fn check(disk: SimDisk, context: &str) -> Log {
             Err(error) => panic!("{context}: offset {requested}: {error}"),
         }
     }
-    // The drop can resume.
+    // The interrupted drop can be resumed.
     log.drop_local(Offset::MAX).unwrap().run().unwrap();
     while log.reclaim(1).unwrap() {}
     assert_eq!(log.segment_count(), 1, "{context}");
@@ -102,7 +102,8 @@ fn a_start_left_unsynced_by_a_killed_process_is_synced_before_anything_is_unlink
     fixture.disk.record_snapshots();
     log.drop_local(to).unwrap().run().unwrap();
     for (at, image) in fixture.disk.take_snapshots().into_iter().enumerate() {
-        // The process is killed, and the next one sees the page cache's content.
+        // Simulate a killed process: the next process sees everything in the page cache, including
+        // unsynced data.
         let fixture = Fixture::on(image);
         let (mut log, _) = fixture.reopen(config(), false);
         while log.reclaim(1).unwrap() {}
@@ -202,7 +203,7 @@ fn a_log_whose_local_part_is_lost_ends_at_the_local_start_or_the_mark() {
     let (log, report) = lost.reopen(config(), false);
     assert_eq!(report.damaged, [last..Offset::new(600)]);
     assert_eq!((log.local_start(), log.end().get()), (last, 600));
-    // Without the mark, the local start still shows how far the log reached.
+    // Without the sync mark, the local start still shows how far the log reached.
     lost.env.marks.remove(KEY).unwrap();
     lost.env
         .disk

@@ -1,5 +1,5 @@
-//! Checks random histories against a plain vector: append, roll, sync, read, truncate, delete,
-//! retain, drop, stop and crash.
+//! Checks random sequences of operations against a model, which is a plain vector of values. The
+//! operations are append, roll, sync, read, truncate, delete, retain, drop, stop and crash.
 
 use crate::common::{Fixture, KEY, NOW, batch_of_values, config, is_exhaustive, values};
 use headwater_log::sim::Survival;
@@ -29,7 +29,8 @@ impl Rng {
 
 /// The expected content of the log.
 struct Model {
-    /// Values by offset. Those below `start` are deleted, and those below `local` are in the tier.
+    /// Values by offset. Those below `log_start` are deleted, and those below `local_start` are
+    /// only in the tier.
     values: Vec<u64>,
     start: u64,
     local: u64,
@@ -200,7 +201,7 @@ impl History {
     fn delete(&mut self) {
         let (start, end) = (self.model.start, self.model.values.len() as u64);
         let to = self.rng.below(start..end + 1);
-        // Only committed records are deleted, so they are synced.
+        // The broker only deletes committed records, which are synced, so sync first.
         self.sync();
         let job = self.log().advance_start(Offset::new(to)).unwrap();
         self.model.start = to;
@@ -239,7 +240,8 @@ impl History {
         }
     }
 
-    /// A view from before a drop still reads, or reports that the offset is no longer local.
+    /// Checks that a view taken before a drop either still reads each offset or reports that it is
+    /// no longer local.
     fn read_from_old_view(&mut self, view: &LogView) {
         for from in view.local_start().get()..view.end().get() {
             match view.read(Offset::new(from), Offset::MAX, 1) {

@@ -69,7 +69,8 @@ fn sequences_continue_without_a_gap_and_wrap() {
     };
     assert_eq!(log.check_producer(&producer_batch(1, 0, 4, 1), NOW), gap);
     append(&mut log, &producer_batch(1, 0, 3, 1), NOW);
-    // `append` accepts any sequence, as for a batch that is already in the leader's log.
+    // `Log::append` accepts any sequence without checking it, as a follower must for a batch that
+    // is already in the leader's log.
     log.append(&producer_batch(2, 0, i32::MAX - 1, 3), LeaderEpoch(5), NOW)
         .unwrap();
     append(&mut log, &producer_batch(2, 0, 1, 2), NOW);
@@ -203,7 +204,7 @@ fn producers_whose_batches_were_deleted_are_known_after_a_power_loss() {
     for survival in survivals.chain([Survival::Nothing]) {
         assert_eq!(after(survival), sent.len(), "{survival:?}");
     }
-    // Snapshots of later segments do not replace it before they are synced.
+    // The producer snapshot is not replaced by those of later segments until they are synced.
     for at in 0..400 {
         append(&mut log, &producer_batch(1, 0, 3 * at, 3), NOW);
     }
@@ -304,7 +305,8 @@ fn the_largest_state_fits_a_snapshot_and_does_not_depend_on_where_a_replay_start
         ..template
     };
     let complete = producers_after(None, (0..END).map(header), PRODUCERS_MAX);
-    // The frame, the highest expired id, the producers, and the history.
+    // The size consists of the frame header, the highest expired id, the producer entries, and the
+    // history of their batches.
     assert_eq!(complete.len(), 16 + 11 + PRODUCERS_MAX * 39 + 200_000 * 28);
     assert!(complete.len() < 16 << 20);
     let snapshot = producers_after(None, (0..END / 2).map(header), PRODUCERS_MAX);

@@ -55,7 +55,7 @@ fn reset_log_keeps_none_of_its_records() {
     let mut log = lagging_log(&fixture);
     let job = log.sync_job().unwrap();
     log.reset_to(LOG_START, LOCAL_START, &[]).unwrap();
-    // This sync job was taken before the reset.
+    // The sync job was created before the reset, so its completion must be ignored.
     job.run().unwrap();
     log.synced(job.end);
     let synced_end = LOCAL_START;
@@ -67,7 +67,7 @@ fn reset_log_keeps_none_of_its_records() {
 fn a_log_that_drops_all_records_resumes_at_its_end() {
     let fixture = Fixture::new();
     let mut log = lagging_log(&fixture);
-    // The second time, its only segment is empty.
+    // On the second iteration, the log's only segment is already empty.
     for _ in 0..2 {
         log.drop_all(LOG_START, &[]).unwrap();
         assert_eq!(positions(&log), [40, 180, 180, 180]);
@@ -121,7 +121,8 @@ fn a_crash_at_any_step_leaves_the_old_log_or_the_new_one() {
                 assert_eq!(offsets(&log.view()).len() as u64, log.end().get());
                 old += 1;
             }
-            // The follower fetches again and is told to reset again.
+            // After the crash, a follower that still has the old log would fetch again, and the
+            // leader would make it repeat the reset.
             let fixture = Fixture::on(crashed);
             if !is_new {
                 drop(log);

@@ -54,8 +54,8 @@ fn sealed_segments_are_contiguous_up_to_the_limit() {
             fixture.disk.read(&path).unwrap().len() as u64,
             segment.size_bytes
         );
-        // The time marker at or after the segment's end is at most a minute later than its last
-        // record.
+        // `latest_append_ms` comes from the first append time marker at or after the segment's end,
+        // which is at most a minute later than the segment's last record.
         let last_ms = NOW.wall_ms + (segment.end_offset.get() as i64 / 3 - 1) * 20_000;
         let latest_ms = segment.latest_append_ms.unwrap();
         assert!((last_ms..=last_ms + 60_000).contains(&latest_ms));

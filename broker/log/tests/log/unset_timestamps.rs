@@ -1,5 +1,5 @@
-//! Timestamp lookups in segments whose index files an older release wrote for batches with an unset
-//! maximum timestamp.
+//! Timestamp lookups in segments indexed by an older release, which ignored batches whose header
+//! has no maximum timestamp.
 
 use crate::common::{Fixture, batch, config};
 use headwater_log::{Log, frame, unframe};
@@ -15,7 +15,8 @@ fn batch_without_max_timestamp(salt: i64) -> Batch {
     Batch::verify(bytes.into(), usize::MAX).unwrap()
 }
 
-/// Rewrites the index files with the timestamps of the batch headers, all -1, and the old magic.
+/// Rewrites the index files as an older release would have written them: with the old magic number,
+/// and with the unset maximum (-1) of the batch headers as every timestamp.
 fn downgrade(fixture: &Fixture) {
     const HEADER_BYTES: usize = 52;
     for (path, bytes) in fixture.disk.files() {
@@ -51,8 +52,8 @@ fn assert_timestamp_lookups(log: &Log) {
 
 #[test]
 fn old_index_files_hide_no_record() {
-    // Three cases: no append, appends with the old index in memory, and enough appends to rewrite
-    // that index.
+    // Three cases: no further append, a few appends that load the old index into memory, and enough
+    // appends to roll the segment and rewrite that index.
     for appended in [0, 2, 60] {
         let fixture = Fixture::new();
         let mut log = fixture.open(config());

@@ -1,4 +1,4 @@
-//! Reads from the tier records whose local copy is deleted or damaged.
+//! Cold reads: fetches records from the tier when their local copy is deleted or damaged.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -11,7 +11,7 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::limits::{FETCH_STARVED_BYTES, TIER_READS_MAX};
 use crate::runtime::memory::ResponseMemory;
 
-/// The remaining capacity of a response. One batch always fits.
+/// The remaining capacity of a response. An empty response accepts one batch of any size.
 struct RemainingCapacity {
     bytes: usize,
     reserved: AtomicUsize,
@@ -126,8 +126,8 @@ impl Broker {
                 traffic
             }
             Err(error) => {
-                // For a damaged local copy, keep the disk's error: the records should have been
-                // there.
+                // If the local copy is damaged, keep the disk's data loss error instead of the
+                // tier's error, because the records should have been on the disk.
                 if read.is_cold() {
                     read.fetched.result = Err(error);
                 }

@@ -1,10 +1,12 @@
 //! Decodes batches for clients that want plain records, within the response's memory budget.
 //!
-//! A well-compressed batch takes far more memory decoded than stored, so a response holds no more
-//! decoded bytes than it has reserved. If not even its first batch fits, it requests memory for the
-//! largest possible batch. If that is unavailable, one response at a time may exceed the budget, by
-//! one batch. Decoding a batch takes about twice its decoded size plus the codec's own memory, so
-//! only a few are decoded concurrently.
+//! A well-compressed batch takes far more memory decoded than stored, so decoding stops when the
+//! memory reserved for the response is used up. If not even the first batch fits, the fetch
+//! requests memory for the largest possible batch. If that much is unavailable, one response at a
+//! time may exceed the budget, by one batch.
+//!
+//! Decoding a batch takes about twice its decoded size plus the codec's own memory, so only a few
+//! responses are decoded concurrently.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -130,7 +132,7 @@ fn decode_all(reads: &mut [PartitionRead], mut budget: DecodeBudget) -> Option<u
     Some(bytes_max - budget.bytes)
 }
 
-/// The remaining capacity of a response. One record always fits.
+/// The remaining capacity of a response. An empty response accepts one record of any size.
 struct DecodeBudget {
     /// Remaining memory for decompressed data.
     bytes: usize,
@@ -157,15 +159,16 @@ impl DecodeBudget {
         }
     }
 
-    /// Whether more memory would help with this error.
+    /// Whether `error` only means that this budget is too small for the first batch, so that a
+    /// retry with more memory could succeed.
     fn is_too_small(&self, error: &RecordError) -> bool {
         self.is_empty
             && self.bytes < DECODED_BYTES_MAX
             && matches!(error, RecordError::DecodedTooLarge { .. })
     }
 
-    /// Returns the decoded size limit for a batch. An uncompressed batch needs no extra memory: it
-    /// is already held within the read's reservation.
+    /// Returns the decoded size limit for a batch. An uncompressed batch is exempt from the budget,
+    /// because its records point into bytes for which the read has already reserved memory.
     fn bytes_for(&self, compression: Compression) -> usize {
         match compression {
             Compression::None => DECODED_BYTES_MAX,

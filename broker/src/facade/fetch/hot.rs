@@ -53,8 +53,8 @@ fn read_one(
 }
 
 /// Non-blocking variant of `read_all` for readers at the end of the log. Reads only from memory,
-/// and only amounts too small to justify a blocking thread. Returns `None`, leaving `reads`
-/// unchanged, if that is not enough.
+/// and only amounts too small to justify a blocking thread. Returns `None` and leaves `reads`
+/// unchanged if the fetch cannot be served this way.
 pub(super) fn read_now(
     reads: &mut [PartitionRead],
     bytes_max: usize,
@@ -75,7 +75,8 @@ pub(super) fn read_now(
         let share = entry.bytes_max.min(bytes_max.saturating_sub(bytes_read));
         let (slice, bounds) = entry.partition.read_now(*from, share, tails)?;
         bytes_read += slice.bytes.len();
-        // More data may have arrived since the check, and may not fit.
+        // Records may have been appended since the high watermark was checked above, and they may
+        // exceed the response size limit.
         if !slice.bytes.is_empty() && bytes_read > bytes_max {
             return None;
         }

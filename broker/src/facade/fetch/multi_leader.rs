@@ -20,9 +20,9 @@ use crate::storage::partition::read::{PartitionRef, Position};
 type LeaderEntries = Vec<(usize, FetchEntry)>;
 
 impl Broker {
-    /// Fetches from all leaders. If that yields too little, waits until one leader has enough or
-    /// can add nothing, then fetches again. If one broker leads all partitions, the wait happens
-    /// there.
+    /// Fetches from all leaders without waiting. If that yields too few bytes, long-polls the
+    /// leaders until the first of them responds, then fetches from all of them again. If one broker
+    /// leads all partitions, sends it a single long poll instead.
     pub(super) async fn fetch_from_leaders(
         &self,
         request: FetchRequest,
@@ -78,7 +78,8 @@ impl Broker {
             let failed = all().any(|fetched| fetched.result.is_err());
             let remaining = deadline.saturating_duration_since(Instant::now());
             let mut progress = FetchProgress::new(request.bytes_min, request.bytes_max);
-            // Leaders whose result can still grow. The others would respond immediately.
+            // Leaders that could return more data after a wait. The other leaders are not polled,
+            // because they would respond immediately and end the wait.
             let mut growing = Vec::new();
             for ((leader, part), read) in parts.iter().zip(&read) {
                 let mut leader_progress = FetchProgress::new(request.bytes_min, bytes_max);
@@ -140,7 +141,7 @@ impl Broker {
             decode_records: params.records,
             reader: reader.clone(),
         };
-        // The caller holds the memory.
+        // The caller has already reserved memory for the whole response.
         self.fetch_local(request.into_local(), ResponseMemory::default())
             .await
             .0

@@ -3,10 +3,11 @@
 use super::FetchedPartition;
 use crate::storage::partition::read::Bounds;
 
-/// Sums the bytes of a fetch's partitions. As in Kafka, a partition with more data than fits in the
-/// response counts as its limit.
+/// Sums the bytes of a fetch's partitions. As in Kafka, a partition that has more data than fits in
+/// the response is counted as if it had returned its full per-partition limit.
 pub(super) struct FetchProgress {
-    /// A response cannot grow beyond its own limit, so that caps the client's minimum.
+    /// The client's minimum size, capped at `bytes_max` because the response can never be larger
+    /// than that.
     target_bytes: usize,
     bytes_max: usize,
     bytes: usize,

@@ -37,8 +37,9 @@ impl Broker {
         let mut used_head = None;
         let read = async {
             let _permit = tier.reads.acquire().await;
-            // Load the head only after acquiring the permit. Its objects are kept for the grace
-            // period, which outlasts any read but not an unbounded wait.
+            // Load the head only after acquiring the permit. Once a head is replaced, its objects
+            // are kept only for the grace period, which is longer than any read but may be shorter
+            // than the wait for a permit.
             let head = self.tier_head(partition).ok_or(not_in_tier)?;
             used_head = Some(head);
             let limit = bounds.high_watermark.min(head.end);
@@ -101,8 +102,9 @@ impl Broker {
             source,
             TierError::DataLoss { .. } | TierError::Damaged { .. }
         );
-        // A deposed leader that does not know it yet may read with a stale head whose objects have
-        // since been deleted.
+        // A missing object does not prove data loss: a leader that has been replaced without
+        // noticing may read with a stale head, whose objects have since been deleted. Report the
+        // loss only if the quorum has recently confirmed this broker's metadata.
         let now_ms = self.clock.now().monotonic_ms;
         let confirmed = self
             .tier
@@ -126,7 +128,7 @@ impl Broker {
         ) = (&source, partition.bounds())
             && *requested_offset < bounds.log_start
         {
-            // Retention has overtaken the reader.
+            // Retention has deleted the requested offset in the meantime.
             return BrokerError::OffsetOutOfRange {
                 topic,
                 partition: number,

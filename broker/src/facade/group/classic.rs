@@ -1,8 +1,8 @@
 //! Groups that use Kafka's classic protocol, in which the members assign the partitions themselves.
 //!
-//! The error code decides what such a client does next. It follows from the
-//! [`Reason`](headwater_core::reason::Reason), or from the [`Rejection`] variant where one reason
-//! covers several codes.
+//! A classic client chooses its next step from the error code in the response. The code is derived
+//! from the [`Reason`](headwater_core::reason::Reason), or from the [`Rejection`] variant where one
+//! reason covers several codes.
 
 use headwater_core::group::classic::{
     Caller, Join, Joined, LeavingMember, Request as ClassicRequest, Response as ClassicResponse,
@@ -133,7 +133,8 @@ impl Broker {
     }
 }
 
-/// Generates a unique member id. Some clients recognise the group leader by the id's prefix.
+/// Generates a unique member id, prefixed with the instance id or else the client id. Some clients
+/// rely on this prefix to recognise the group leader.
 fn new_member_id(join: &Join) -> MemberId {
     let name = match &join.instance {
         Some(instance) => instance.as_str(),

@@ -14,9 +14,9 @@ use crate::storage::partition::read::Position;
 /// The target of an offset reset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ResetTo {
-    /// This position in each partition.
+    /// Moves to this position in each partition.
     Position(Position),
-    /// This many records forward, or backward if negative.
+    /// Moves the committed offset forward by this many records, or backward if negative.
     Shift(i64),
 }
 

@@ -31,10 +31,12 @@ pub struct RemoteRead {
 }
 
 impl Broker {
-    /// Returns the group's positions in the partitions assigned to a member. A partition without a
-    /// committed offset starts at `start`, and that offset is committed. Otherwise a member that
-    /// takes over before the first commit would start at another offset and skip the records in
-    /// between. Partitions of deleted topics are omitted.
+    /// Returns the group's positions in the partitions assigned to a member. Partitions of deleted
+    /// topics are omitted.
+    ///
+    /// A partition without a committed offset starts at `start`, and the resolved offset is
+    /// committed immediately. Without that commit, a member that takes over the partition would
+    /// resolve `start` again, possibly to a later offset, and skip the records in between.
     pub async fn start_positions(
         &self,
         principal: &Principal,
@@ -69,14 +71,16 @@ impl Broker {
             };
             let resolved = self.resolve_at(&partition, position).await;
             if matches!(&resolved, Err(error) if self.is_failover(error)) {
-                // A failed partition would be announced at offset 0.
+                // Direct the member to the new leader. Reporting the partition as failed would
+                // announce it to the member at offset 0.
                 positions.remote.extend(self.remote_read(key, resume_at));
                 continue;
             }
             let offset = match progress {
                 Progress::Committed(committed) => {
                     resolved.map(|ResolvedPosition { bounds, .. }| {
-                        // Deleted by retention, or not yet restored.
+                        // The committed offset may be outside the log, because retention has
+                        // deleted its records or they have not been restored yet.
                         let readable = bounds.log_start..=bounds.high_watermark;
                         committed.offset.clamp(*readable.start(), *readable.end())
                     })

@@ -12,7 +12,8 @@ use crate::runtime::findings::{Finding, FindingReason as Reason};
 const TOPICS_NAMED_MAX: usize = 8;
 
 impl Broker {
-    /// A single broker has such findings only after a recovery or a restore.
+    /// Returns the findings about the quorum, the brokers and their replicas. A single-broker
+    /// cluster can only have too few in-sync replicas, and only after a recovery or a restore.
     pub(super) fn cluster_findings(&self) -> Vec<Finding> {
         let image = self.image();
         if image.brokers().count() < 2 {

@@ -17,7 +17,9 @@ impl Broker {
     pub(super) fn is_resolved(&self, finding: &Finding) -> bool {
         let (image, own_id) = (self.image(), self.identity.broker_id);
         match finding.reason {
-            // Critical if some partition had no other copy.
+            // These findings are resolved once all local replicas are back in the ISR. A critical
+            // one is never resolved this way, because it means that some partition had no other
+            // copy.
             Reason::StorageRolledBack | Reason::JournalDamaged
                 if finding.severity < Severity::Critical =>
             {
@@ -33,7 +35,8 @@ impl Broker {
     }
 }
 
-/// The subject is `namespace/topic/partition`. Internal topics do not parse, and are never deleted.
+/// Whether the topic in a finding's subject (`namespace/topic/partition`) has been deleted. The
+/// names of internal topics do not parse, which gives `false`; those topics are never deleted.
 fn is_deleted(image: &Image, subject: &str) -> bool {
     let topic = subject.rsplit_once('/');
     let topic = topic.and_then(|(topic, _)| TopicName::parse(topic, "").ok());

@@ -22,8 +22,8 @@ impl Reconciler {
         Ok(())
     }
 
-    /// Makes the removed replicas follow their current leaders. One that is assigned again keeps
-    /// its log.
+    /// Makes the removed replicas follow their current leaders. A removed replica that is assigned
+    /// to this broker again keeps its log.
     pub(super) fn update_removed(&mut self, newly_removed: &[PartitionKey]) {
         self.removed.extend(newly_removed);
         for key in self.removed.clone() {
@@ -39,7 +39,9 @@ impl Reconciler {
         }
     }
 
-    /// Deletes or resets the logs for which that is safe, and reports conflicts. Returns whether there are files to unlink.
+    /// Deletes removed replicas and resets logs replaced by an unclean election, where that is
+    /// safe. Raises findings for logs that hold committed records that the leader lacks. Returns
+    /// whether there are files to unlink.
     pub(crate) fn dispose(&mut self) -> bool {
         let (mut conflicts, mut has_trash) = (Vec::new(), false);
         for handle in self.registry.handles() {

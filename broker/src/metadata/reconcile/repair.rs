@@ -45,8 +45,9 @@ impl Reconciler {
         !discarded.is_empty()
     }
 
-    /// Proposes a report without waiting for the quorum. The next round repeats anything that was
-    /// lost or did not fit.
+    /// Proposes a report of the replicas' conditions without waiting for the quorum. If the report
+    /// is lost, or exceeds the size limit of a command, the next repair round sends the missing
+    /// conditions.
     fn send_report(
         &self,
         link: &Link,

@@ -76,7 +76,8 @@ impl Forwarding {
     }
 }
 
-/// Sends the queue to one broker. Opens the stream on demand, and again after a failure.
+/// Forwards the queued entries to one broker. Opens the stream on demand, and again after a
+/// failure.
 async fn run(
     forwarding: std::sync::Weak<Forwarding>,
     leader: BrokerId,

@@ -188,7 +188,8 @@ fn leader_unreachable(topic: &str, partition: u32) -> BrokerError {
 fn fetched_partition(data: v1::PartitionData, entry: &FetchEntry) -> FetchedPartition {
     let offset = |offset| Offset::from_i64(offset).unwrap_or_default();
     let next_offset = match (&data.error, entry.position) {
-        // Older leaders report the end of the records that the error replaced.
+        // On an error, older leaders report the offset after records that they read but did not
+        // return. Resume at the requested offset instead, so that no records are skipped.
         (Some(_), Position::Offset(requested)) => data.next_offset.min(requested),
         _ => data.next_offset,
     };

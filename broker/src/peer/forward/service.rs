@@ -33,7 +33,8 @@ const ASK_COORDINATOR: &str = "/headwater.internal.v1.ForwardService/AskCoordina
 /// Executes forwarded requests on this broker. It never forwards them again.
 #[tonic::async_trait]
 pub(crate) trait ForwardHandler: Send + Sync {
-    /// Waits for memory in the share of forwarded batches.
+    /// Reserves `bytes` from the memory budget for forwarded batches, waiting until they are
+    /// available.
     async fn reserve(&self, bytes: usize) -> OwnedSemaphorePermit;
 
     /// `None` if this broker has no replica of the partition.
@@ -61,7 +62,8 @@ pub(crate) trait ForwardHandler: Send + Sync {
     ) -> Result<group::Response, group::Rejection>;
 }
 
-/// `ForwardService`, without the generated server, which would copy batches.
+/// A hand-written server for `ForwardService`. The server that tonic generates would copy each
+/// batch.
 #[derive(Clone)]
 pub(crate) struct ForwardServer {
     pub(crate) broker: Arc<dyn ForwardHandler>,
@@ -139,8 +141,9 @@ impl ForwardServer {
             }
             let (key, options, encoding) = decode_options(&request)?;
             let slot = reply_slot(request.number, encoding);
-            // Forwarded batches have their own budget, which local clients cannot exhaust, so two
-            // brokers never wait for each other.
+            // Forwarded batches have a separate budget, which local clients cannot exhaust.
+            // Otherwise two brokers that forward to each other could deadlock, each waiting for the
+            // other to free memory.
             let memory = self.broker.reserve(request.batch.len()).await;
             let batch = Batch::verify(request.batch, MESSAGE_BYTES_MAX as usize)
                 .map_err(|error| rejected(Reason::InvalidBatch, error.to_string()))?;
@@ -190,8 +193,9 @@ fn decode_options(
     Ok((key, options, encoding))
 }
 
-/// The slot's `queue` field carries the request's encoding to its reply, because a stream can
-/// outlive a change of the feature level.
+/// Builds the reply slot for a forwarded batch, and stores the request's encoding in its `queue`
+/// field. Each reply must use the encoding of its request, and that can change within a stream when
+/// the feature level is raised.
 fn reply_slot(number: u64, encoding: Encoding) -> StreamSlot {
     StreamSlot {
         queue: encoding as usize,

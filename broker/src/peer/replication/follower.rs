@@ -38,10 +38,9 @@ pub struct Followers {
     /// Returns the newest metadata.
     pub image: ImageSource,
     pub fetches: Arc<Fetches>,
-    /// Partitions of this broker.
     pub registry: Arc<Registry>,
     pub connect: Connect,
-    /// Bounds the responses of all leaders together.
+    /// Limits the total memory held by responses from all leaders.
     pub memory: FollowerMemory,
 }
 

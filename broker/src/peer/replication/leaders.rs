@@ -16,13 +16,13 @@ pub struct Leaders {
     pub cluster: ClusterId,
     /// Returns the newest metadata, against which followers are validated.
     pub image: ImageSource,
-    /// Partitions of this broker.
     pub registry: Arc<Registry>,
     /// Memory budget for in-flight responses to followers.
     pub memory: PeerBudget,
-    /// Provides an upper bound for append times.
+    /// The broker's clock, which gives an upper bound for the append times of the records in a
+    /// response.
     pub clock: Clock,
-    /// Shared by all moves that copy from this broker.
+    /// Limits the total rate at which replica moves copy records from this broker.
     pub throttle: MoveThrottle,
     /// Becomes `true` when this broker stops serving clients, which ends the streams.
     pub stopped_serving: watch::Receiver<bool>,

@@ -1,4 +1,5 @@
-//! Tests whether a large message reaches another broker. Heartbeats are too small to show that.
+//! Tests whether a large message reaches another broker. Heartbeats are too small to detect a
+//! network that drops only large packets.
 
 use headwater_core::ids::{ClusterId, Peer};
 use headwater_proto::framing::{Receiving, call};

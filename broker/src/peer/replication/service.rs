@@ -52,8 +52,8 @@ impl Leaders {
         tracing::debug!(follower = %follower.broker, "a follower has opened a replication stream");
         let (fetch_sender, fetch_receiver) = mpsc::channel(REPLICATION_REQUESTS_WAITING_MAX);
         let leaders = self.clone();
-        // Read on a separate task: a follower's progress report must not wait until it has read
-        // more responses.
+        // Read requests on a separate task. Otherwise a follower that is slow to read responses
+        // would also delay the processing of its own progress reports.
         let reading = tokio::spawn(async move {
             let ended = leaders.read(follower, first, requests, &fetch_sender).await;
             if let Err(status) = ended {
@@ -73,7 +73,8 @@ impl Leaders {
         Ok(Box::pin(responses))
     }
 
-    /// Rejects all but the current registrations of this cluster's brokers.
+    /// Validates the follower's identity: it must be a broker of this cluster, with the epoch of
+    /// its current registration.
     fn check(&self, follower: Option<&v1::ReplicateFollower>) -> Result<Peer, Status> {
         let Some(follower) = follower else {
             let message = "the first message does not identify the follower";
@@ -103,7 +104,8 @@ impl Leaders {
         Ok(Peer { broker, epoch })
     }
 
-    /// Delivers each fetch to its replica, and those that request records to the session.
+    /// Delivers each fetch to the shard that owns the partition. Fetches that request records are
+    /// also passed to the session, which responds to them.
     async fn read(
         &self,
         follower: Peer,

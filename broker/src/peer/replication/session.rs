@@ -41,15 +41,17 @@ pub(super) struct Session {
     waiter: Arc<Waiter>,
     /// Tokens of the partitions to check.
     ready: VecDeque<usize>,
-    /// Fetches for partitions that this broker does not have, or not yet.
+    /// Fetches for partitions that this broker has no replica of. They are retried whenever a
+    /// replica is added.
     absent: Vec<FetchUpdate>,
     added: watch::Receiver<()>,
-    /// Partitions with an update that can wait until the next records or until `due`.
+    /// Tokens of partitions whose update is delayed, either until it can be sent with new records
+    /// or until `due`.
     deferred: BTreeSet<usize>,
     due: Option<Instant>,
     /// Deferred partitions whose delay has expired.
     overdue: BTreeSet<usize>,
-    /// The reservation of the message that is being sent.
+    /// Memory reserved for the message that is being sent.
     memory: Option<OwnedSemaphorePermit>,
     stopped_serving: watch::Receiver<bool>,
     has_ended: bool,
@@ -61,13 +63,14 @@ struct FollowedPartition {
     handle: Arc<PartitionHandle>,
     /// The pending fetch; `None` once it has a response.
     fetch: Option<Fetch>,
-    /// Whether the next publication wakes the session.
+    /// Whether the session has registered to be woken when the partition next publishes its state.
     is_watched: bool,
     /// The high watermark and log start last sent to the follower.
     sent_bounds: Option<(Offset, Offset)>,
     /// Whether a read has failed, so that the error is logged only once.
     has_failed: bool,
-    /// The log end when the follower started copying for a move.
+    /// The log end offset when the follower started copying the partition for a replica move. Only
+    /// records before it are throttled.
     backlog_end: Option<Offset>,
 }
 
@@ -330,8 +333,8 @@ impl Session {
 }
 
 impl FollowedPartition {
-    /// Returns the update for the follower. If there is none, the next publication wakes the
-    /// session.
+    /// Returns the update for the follower. If there is nothing to send immediately, registers the
+    /// session to be woken when the partition next publishes its state.
     fn update(
         &mut self,
         fetch: &Fetch,
@@ -344,7 +347,8 @@ impl FollowedPartition {
             if !matches!(update, Update::None | Update::Bounds) || self.is_watched {
                 return (update, published);
             }
-            // Check once more after registering: an earlier publication wakes no waiter.
+            // Loop to check again after registering, because a state published just before the
+            // registration would not wake the session.
             self.handle.publisher.watch(waiter, token);
             self.is_watched = true;
         }

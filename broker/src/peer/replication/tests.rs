@@ -1,5 +1,5 @@
-//! Tests replicas of several brokers in one process, connected by sockets. Each test builds the
-//! images itself instead of running a quorum.
+//! Tests replication between several brokers that run in one process and are connected by sockets.
+//! Each test builds the metadata images itself instead of running a quorum.
 
 mod node;
 mod relay;
@@ -126,7 +126,7 @@ fn a_removed_replica_leaves_no_files_and_a_new_one_starts_at_the_leaders_local_s
     }
     set_replication_factor(&mut image, 1);
     nodes.reconcile(&image);
-    assert!(follower.has_files(key(0)), "until the leader has confirmed");
+    assert!(follower.has_files(key(0)), "the files are kept until the leader has confirmed the records");
     while follower.handle(key(0)).is_some() {
         nodes.run(follower.until(key(0), |published| {
             published.log_match == LogMatch::Confirmed
@@ -134,7 +134,7 @@ fn a_removed_replica_leaves_no_files_and_a_new_one_starts_at_the_leaders_local_s
         follower.dispose();
     }
     assert!(!follower.has_files(key(0)));
-    assert!(follower.handle(key(1)).is_some(), "it leads that one");
+    assert!(follower.handle(key(1)).is_some(), "the broker leads partition 1 and keeps it");
 
     nodes.run(leader.append(key(0), Acks::All, 20)).unwrap();
     let handle = leader.handle(key(0)).unwrap();
@@ -165,8 +165,8 @@ fn a_thousand_idle_partitions_cost_no_messages() {
     let image = cluster(2, 2, 1_000);
     let nodes = Nodes::start(&image, 2);
     let (leader, _) = nodes.leader_and_follower(key(0));
-    // Repeat until all initial fetches are sent. The traffic would never get this low if every
-    // partition were part of each message.
+    // Repeat until the initial fetches of all partitions have been sent and the traffic drops. The
+    // loop would never end if every message included every partition.
     let mut transferred = u64::MAX;
     while 10_000 < transferred {
         let before = leader.relay.bytes();

@@ -1,4 +1,4 @@
-//! Limits the rate at which this broker sends records to the new replicas of moves.
+//! Limits the rate at which this broker sends records to the new replicas of a reassignment.
 //!
 //! Only the backlog is throttled: the records that the log held when the copy started. Later
 //! records are not, so that a move completes even if its partition grows faster than the limit.
@@ -8,14 +8,15 @@ use headwater_core::metadata::Image;
 use headwater_log::PartitionKey;
 use parking_lot::Mutex;
 
-/// Maximum unused time that carries over as burst. It covers the delay before a throttled fetch is
-/// retried.
+/// Maximum idle time whose unused budget can be spent later as a burst. It covers the delay before
+/// a throttled fetch is retried.
 const BURST_MS: u64 = 1_000;
 
 /// A rate limit shared by all followers of a broker.
 pub struct MoveThrottle {
     bytes_per_second: u64,
-    /// Monotonic time at which all bytes sent so far are paid for, in microseconds.
+    /// Monotonic time, in microseconds, at which sending all bytes so far would have finished at
+    /// the configured rate. Nothing more may be sent before it.
     paid_until_us: Mutex<u64>,
 }
 

@@ -91,7 +91,8 @@ pub(super) fn decode_response(response: v1::ReplicateAnswer) -> Result<DecodedRe
             leader_epoch,
             from,
             last_epoch: divergence.last_epoch.map(epoch).transpose()?,
-            // The response does not depend on the remaining fields.
+            // The divergence does not depend on the remaining fields, so they are not sent and get
+            // placeholder values.
             stored_end: from,
             log_start: None,
             rejected_truncation: None,

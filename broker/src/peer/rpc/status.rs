@@ -1,5 +1,6 @@
-//! Converts errors for the wire: a `google.rpc` status with details for a whole call, and a message
-//! with the same details for one entry.
+//! Converts errors for the wire. The failure of a whole call becomes a `google.rpc` status with
+//! details. The failure of one entry in a multi-entry request becomes a message with the same
+//! details.
 
 use std::collections::HashMap;
 
@@ -82,7 +83,7 @@ pub(crate) fn from_decode_error(status: Status) -> Status {
     )
 }
 
-/// Converts the error of one entry.
+/// Converts the error of one entry in a multi-entry request.
 pub(crate) fn entry(error: &BrokerError) -> v1::Error {
     let reason = error.reason();
     let mut metadata = error_metadata(error);

@@ -39,7 +39,7 @@ const CREATED_ENTRIES: [&str; 6] = [
 /// `lost+found` of a new file system.
 const IGNORED_ENTRIES: [&str; 3] = ["LOCK", MARKER_NEW, "lost+found"];
 
-/// Size of the file cache during seeding, which opens files one at a time.
+/// Size of the file cache while the partition logs are created, which opens files one at a time.
 const OPEN_FILES_MAX: usize = 16;
 
 /// The parameters of an unfinished restore, stored in the marker file.
@@ -212,7 +212,8 @@ impl Directory {
         let disk = self.disk;
         let mut identity = Identity::open(disk.clone(), StorageId(Uuid::new_v4()), &boot_id())?;
         identity.bind_cluster(plan.cluster)?;
-        // One shard is enough: the broker redistributes the marks to its own shards.
+        // One shard is enough: at startup, the broker redistributes the sync marks among its own
+        // shards.
         let marks = Arc::new(MarkStore::open(disk.clone(), 1)?);
         // The journal stays unused: everything is synced directly.
         let (journal, _) = Journal::open(disk.clone(), &marks, 1, JournalLimits::SMALL, 0)?;

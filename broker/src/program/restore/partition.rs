@@ -19,8 +19,8 @@ use super::{CommittedHead, OnProgress, PartitionReport, ProblemReport, Progress}
 /// Number of objects per partition that are checked concurrently.
 const OBJECT_CONCURRENCY: usize = 8;
 
-/// Number of newest objects whose footers are searched for a producer snapshot. If there is none,
-/// their batches are read.
+/// Number of objects, starting with the newest, whose footers are searched for a producer snapshot.
+/// If none has one, the producer state is rebuilt from the batches of those objects.
 const FOOTERS_SEARCHED_MAX: usize = 4;
 
 /// Maximum problems listed per partition. All are counted.
@@ -68,7 +68,8 @@ pub(super) struct PartitionScan {
     pub(super) seed: LogSeed,
     /// The clusters that wrote the objects referenced by the manifest.
     pub(super) origins: BTreeSet<Uuid>,
-    /// A missing or damaged manifest or page, which makes the set of live objects incomplete.
+    /// The key of the first missing or damaged manifest or page. If there is one, not all live
+    /// objects are known.
     pub(super) unreadable: Option<String>,
     pub(super) report: PartitionReport,
 }
@@ -100,7 +101,8 @@ pub(super) async fn scan(
     if let Some(head) = committed
         && newest < committed_version
     {
-        // Nothing is known after the end of the older manifest, if there is one.
+        // The lost range starts at the end of the older manifest that was found, or at the head's
+        // start if none was found.
         let from = found.as_ref().map_or(head.start, |manifest| manifest.end);
         let object = keys::manifest(old.cluster(), key, head.number);
         let detail = "the partition's last known manifest is missing";
@@ -194,9 +196,9 @@ async fn read_entries(
     Ok(entries)
 }
 
-/// Rebuilds the producer state at the end from the newest snapshot in a footer and the batches
-/// after it. Unreadable batches are skipped, so their producers become unknown, as if they had
-/// expired.
+/// Rebuilds the producer state as of the manifest's end offset, from the newest snapshot in an
+/// object footer and the batches after that snapshot. Unreadable batches are skipped, so their
+/// producers become unknown, as if they had expired.
 async fn rebuild_producers(
     old: &Tier,
     manifest: &Manifest,

@@ -46,7 +46,8 @@ impl Restore {
             }
             put => put.with_context(|| format!("fencing cluster {cluster}"))?,
         }
-        // A holder checks for a fence after writing its hold, so at least one side sees the other.
+        // Check for holds again after writing the fence. A concurrent restore checks for a fence
+        // after writing its hold, so at least one of the two sees the other.
         self.check_no_other_holds().await?;
         let holds = self.hold_all(&scan).await?;
         self.wait_after_fence().await;
@@ -74,8 +75,9 @@ impl Restore {
         let mut holds = BTreeSet::from([cluster]);
         loop {
             let scan = self.scan_bucket(Some(depth)).await?;
-            // If the old cluster was itself restored, the scan may reference a third cluster's
-            // objects that were not yet held. Then scan again.
+            // If the old cluster was itself restored, its manifests may reference objects of a
+            // third cluster. If the scan led to a new hold, scan again, because those objects were
+            // not yet protected during this scan.
             let before = holds.len();
             holds.extend(self.hold_all(&scan).await?);
             if holds.len() == before {
@@ -141,8 +143,8 @@ impl Restore {
         Ok(held)
     }
 
-    /// Returns the cluster that may delete `origin`'s objects: itself, or its last adopter. Returns
-    /// `None` if a fence is unreadable.
+    /// Returns the cluster that may delete `origin`'s objects: `origin` itself, or the last cluster
+    /// in its chain of adopters. Returns `None` if a fence is unreadable.
     async fn current_owner(&self, origin: Uuid) -> anyhow::Result<Option<Uuid>> {
         let mut cluster = origin;
         for _ in 0..ADOPTIONS_FOLLOWED_MAX {

@@ -1,5 +1,6 @@
-//! Releases a hold, so that the old cluster may again delete objects that only the new cluster
-//! references.
+//! Releases a hold. A cluster restored from a tier places a hold on the old cluster's objects to
+//! stop their deletion. After the release, the old cluster may again delete objects that only the
+//! new cluster references.
 
 use std::path::{Path, PathBuf};
 

@@ -19,12 +19,12 @@ pub struct RestoreReport {
     pub from: String,
     /// The old cluster.
     pub cluster_id: Uuid,
-    /// The new cluster. Differs on every dry run.
+    /// Id of the new cluster. Each dry run generates a different one.
     pub new_cluster_id: Uuid,
     /// Whether the new cluster now owns the old cluster's objects.
     pub adopted: bool,
-    /// Revision of the metadata snapshot used. Absent if there was none and the topics come from
-    /// their own objects.
+    /// Revision of the metadata snapshot used. Absent if there was no snapshot, in which case the
+    /// topics were read from their per-topic metadata objects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_revision: Option<u64>,
     /// The snapshot's modification time according to the store, in RFC 3339.
@@ -42,13 +42,14 @@ pub struct RestoreReport {
     pub lowered_offsets: Vec<LoweredOffset>,
     /// Number of missing or damaged objects across all partitions.
     pub problems_total: u64,
-    /// Clusters that delete nothing from the tier while the new cluster may need it.
+    /// The holds placed on other clusters. A held cluster deletes nothing from the tier, because
+    /// the new cluster may still need its objects.
     pub holds: Vec<HoldReport>,
     /// The command that starts the new broker.
     pub start_command: String,
 }
 
-/// A cluster whose objects the new cluster references and holds.
+/// A hold on another cluster's objects, which the new cluster references.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct HoldReport {
     pub cluster_id: Uuid,
@@ -62,8 +63,8 @@ pub struct TopicReport {
     pub topic: String,
     /// Unchanged by the restore.
     pub topic_id: Uuid,
-    /// Whether the topic was created or changed after the snapshot, and so was read from its own
-    /// object.
+    /// Whether the topic was created or changed after the snapshot, and so was read from its
+    /// per-topic metadata object.
     pub newer_than_snapshot: bool,
     /// Ordered by partition number.
     pub partitions: Vec<PartitionReport>,

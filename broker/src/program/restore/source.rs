@@ -1,4 +1,5 @@
-//! Reads a cluster's metadata from a bucket: its newest snapshot, and any newer topic objects.
+//! Reads a cluster's metadata from a bucket: its newest snapshot, and any newer topic objects. A
+//! topic object is the copy of one topic's metadata in the bucket.
 
 use crate::runtime::clock::format_timestamp;
 use std::collections::BTreeMap;
@@ -16,8 +17,8 @@ use super::{CACHE, CommittedHead, UnreadableObject, VanishedTopic};
 
 /// A cluster's metadata as stored in its bucket.
 pub(super) struct Source {
-    /// The old cluster's image, including its heads: the newest snapshot merged with newer topic
-    /// objects.
+    /// The old cluster's image, including the tier head of each partition. It is the newest
+    /// snapshot merged with the newer topic objects.
     pub(super) image: Image,
     /// Revision of the snapshot used, and its modification time in milliseconds since the Unix
     /// epoch.
@@ -30,8 +31,11 @@ pub(super) struct Source {
     pub(super) unreadable: Vec<UnreadableObject>,
 }
 
-/// Selects the cluster to restore. `requested_cluster` is the user's choice. `resumed_cluster` is
-/// the new cluster of an unfinished restore, whose own fence is ignored.
+/// Selects the cluster to restore. `requested_cluster` is the user's choice.
+///
+/// A cluster that another one has adopted is fenced and cannot be restored. The exception is a
+/// fence written by `resumed_cluster`, the new cluster of the unfinished restore that is being
+/// resumed.
 pub(super) async fn choose(
     store: &Arc<dyn Store>,
     url: &str,
@@ -52,12 +56,12 @@ pub(super) async fn choose(
         }
     }
     if let Some(requested_cluster) = requested_cluster {
-        let Some(clusters_in_bucket) = clusters_in_bucket.first() else {
+        let Some(candidate) = clusters_in_bucket.first() else {
             bail!(
                 "there is no cluster {requested_cluster} in {url}; omit --cluster to list the clusters"
             );
         };
-        if let Some(by) = clusters_in_bucket.fenced_by.as_ref().filter(|by| {
+        if let Some(by) = candidate.fenced_by.as_ref().filter(|by| {
             Some(*by)
                 != resumed_cluster
                     .map(|resumed_cluster| resumed_cluster.to_string())
@@ -66,13 +70,13 @@ pub(super) async fn choose(
             bail!("cluster {requested_cluster} was adopted by cluster {by}: restore that one");
         }
         ensure!(
-            clusters_in_bucket.is_restorable(),
+            candidate.is_restorable(),
             "cluster {requested_cluster} has no metadata snapshot and no topic in {url}: there is nothing to restore"
         );
         return Ok(requested_cluster);
     }
-    let mut candidates = clusters_in_bucket.iter().filter(|clusters_in_bucket| {
-        clusters_in_bucket.is_restorable() && clusters_in_bucket.fenced_by.is_none()
+    let mut candidates = clusters_in_bucket.iter().filter(|candidate| {
+        candidate.is_restorable() && candidate.fenced_by.is_none()
     });
     match (candidates.next(), candidates.next()) {
         (Some(one), None) => Ok(one.cluster),
@@ -113,12 +117,12 @@ impl Candidate {
 
 /// Formats one line per cluster.
 fn list(candidates: &[Candidate]) -> String {
-    let line = |candidates: &Candidate| {
+    let line = |candidate: &Candidate| {
         let Candidate {
             cluster,
             fenced_by,
             source,
-        } = candidates;
+        } = candidate;
         let adopted = fenced_by
             .as_ref()
             .map_or_else(String::new, |by| format!(", adopted by {by}"));
@@ -213,10 +217,10 @@ impl Source {
             let topic = image
                 .as_ref()
                 .and_then(|image| image.topic_by_id(TopicId(*id)));
-            // Skip topics at or below the snapshot's revision: the snapshot has them, or knows that
-            // they were deleted.
+            // Skip topic objects that are not newer than the snapshot. The snapshot either contains
+            // such a topic already, or was taken after the topic was deleted.
             newer.extend(topic.filter(|topic| {
-                revision.is_none_or(|snapshot_head| topic.revision.0 > snapshot_head)
+                revision.is_none_or(|revision| topic.revision.0 > revision)
             }));
         }
         // If two topics had the same name, the later one wins.

@@ -60,7 +60,8 @@ impl OpenData {
     }
 }
 
-/// The queues of local replicas' requests to other brokers and to the metadata.
+/// Queues for the requests that local replicas make: fetches from their leaders, and ISR changes
+/// for the quorum.
 #[derive(Default)]
 pub(super) struct Replication {
     pub(super) fetches: Arc<Fetches>,
@@ -82,8 +83,8 @@ fn raise_descriptor_limit() -> usize {
     })
 }
 
-/// Opens the journals, which replays them into the logs. Uses the disk guard's reserve if the disk
-/// is full.
+/// Opens the journals and replays them into the logs. If the disk is full, releases the disk
+/// guard's reserved space and tries again.
 fn open_journal(
     settings: &Settings,
     disk: &Arc<dyn Disk>,
@@ -301,12 +302,13 @@ fn open_all(
     let started = Instant::now();
     reconciler.reconcile(image, last_run.clean);
     reconciler.open_removed(last_run.clean)?;
-    // Keep the marks unsettled for a partition that could not be opened: it must still learn that
-    // its mark may be lost.
+    // Clear the unreadable sync mark slots only if every partition was opened. A partition that is
+    // opened later must still be able to detect that its sync mark may have been lost.
     if reconciler.unopened.is_empty() {
         marks.clear_unreadable()?;
     }
-    // The previous run's state may be cleared only now that it has been acted on.
+    // Confirming the incarnation clears the recorded state of the previous run, so it must come
+    // after the recovery that depends on that state.
     identity.confirm(incarnation, broker_id)?;
     let (partitions, elapsed_ms) = (registry.count(), started.elapsed().as_millis() as u64);
     tracing::info!(

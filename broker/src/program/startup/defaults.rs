@@ -41,9 +41,11 @@ fn is_rejection(error: &anyhow::Error) -> bool {
         || matches!(error.downcast_ref(), Some(BrokerError::Metadata(_)))
 }
 
-/// Sets the defaults of a multi-broker cluster if all brokers have this broker's settings. Waits
-/// for unreachable brokers. Stops at the first one that differs, because that broker repeats the
-/// comparison when it restarts.
+/// Sets the topic defaults of a multi-broker cluster if all brokers are configured with the same
+/// values as this one. Waits for unreachable brokers.
+///
+/// Gives up as soon as one broker has different values. That broker runs the same comparison when
+/// it is restarted with the new configuration.
 pub(super) async fn set_if_unanimous(
     settings: &Settings,
     cluster: ClusterId,
@@ -52,7 +54,7 @@ pub(super) async fn set_if_unanimous(
 ) {
     let own = settings.topics.for_cluster();
     let image = metadata.image();
-    // A broker that is being replaced never responds again.
+    // Skip brokers that are being replaced, because they will never respond again.
     let others: Vec<BrokerId> = image
         .brokers()
         .filter(|other| !(other.fenced && other.admin_state == AdminState::Leaving))

@@ -16,7 +16,7 @@ use crate::runtime::clock::boot_id;
 pub(super) struct Directory {
     pub(super) disk: Arc<dyn Disk>,
     pub(super) identity: Identity,
-    /// Whether it contains only its own UUID.
+    /// Whether the directory contains nothing but its own storage id.
     pub(super) empty: bool,
 }
 
@@ -31,8 +31,11 @@ impl Directory {
         Ok(changed.await.context("writing the identity")??)
     }
 
-    /// Whether a process exited after a cluster admitted it but before it stored its id. A broker
-    /// that forms a cluster creates its own metadata before its first incarnation.
+    /// Whether an earlier process exited after a cluster admitted it, but before it stored its
+    /// broker id.
+    ///
+    /// An interrupted attempt to form a cluster does not match: it creates local (non-quorum)
+    /// metadata before it records its first incarnation.
     pub(super) fn has_unfinished_join(&self) -> bool {
         let identity = &self.identity;
         identity.cluster().is_some()

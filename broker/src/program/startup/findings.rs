@@ -38,8 +38,10 @@ pub(super) fn add_findings(
     }
 }
 
-/// After an unclean host shutdown, durability `replicated` may have lost acknowledged but unsynced
-/// records that no other broker has. That is its trade-off, but the loss is never silent.
+/// Raises a finding if the host rebooted without a clean shutdown and there are single-replica
+/// topics with durability `replicated`. Such topics acknowledge records before they are synced, so
+/// those records may be lost. That is the accepted trade-off of this durability, but the loss must
+/// be reported.
 pub(super) fn add_loss_finding(
     findings: &Findings,
     last_run: &StartupState,

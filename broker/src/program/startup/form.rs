@@ -95,8 +95,9 @@ impl Metadata {
                     }
                     tracing::info!(reason = %error, "waiting for the other brokers");
                 }
-                // A removed voter campaigns after a restart, so the leader finds it and responds to
-                // its registration.
+                // The cluster has removed this broker. It still receives this response: a removed
+                // voter starts an election after a restart, which is how the leader finds it and
+                // can reject its registration.
                 Err(BrokerError::Metadata(rejected @ Rejected::BrokerRetired { .. })) => {
                     return Err(Retired(rejected.to_string()).into());
                 }
@@ -118,7 +119,8 @@ pub(super) fn open(
     incarnation: IncarnationId,
 ) -> anyhow::Result<(Metadata, RegisterBroker)> {
     let format = Format::detect(&**disk);
-    // The log's header may be the damaged part.
+    // The format cannot be detected if the header of the metadata log is damaged. A broker id
+    // together with quorum files still shows that this broker was a quorum member.
     let was_member = format.is_none() && identity.broker().is_some() && Quorum::has_files(&**disk)?;
     let is_member =
         cluster_membership.joined.is_some() || was_member || format == Some(Format::Quorum);
@@ -178,8 +180,9 @@ pub(super) fn open(
     Ok((Metadata::Quorum(metadata, starter, retired), registration))
 }
 
-/// Makes the identity and the metadata name the same cluster. Both steps are durable and
-/// idempotent, so the next start completes them after a crash in between.
+/// Ensures that the identity file and the local metadata name the same cluster, forming it in the
+/// metadata if necessary. Both writes are durable and idempotent, so after a crash between them the
+/// next start completes the second.
 pub(super) fn join(
     settings: &Settings,
     identity: &Identity,
@@ -209,8 +212,8 @@ pub(super) fn join(
     }
 }
 
-/// Registers this start. Leadership does not survive a process, so every partition gets a new
-/// epoch.
+/// Registers this start of the broker. A restarted process does not keep the leadership of the
+/// previous one, so every partition gets a new leader epoch.
 pub(super) fn register(
     settings: &Settings,
     identity: &mut Identity,

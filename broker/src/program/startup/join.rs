@@ -75,8 +75,9 @@ pub(super) async fn discover_peers(
             }
         }
         tokio::time::sleep(JOIN_RETRY).await;
-        // Any broker forwards the registration to the leader, which thereby learns this broker's
-        // address. Brokers at the logged addresses may instead report that it was retired.
+        // Send the registration as a join request. Any broker forwards it to the quorum's leader,
+        // which thereby learns this broker's new address. A broker at an address from the metadata
+        // log may instead respond that this broker was retired.
         if metadata.quorum().leader.is_none() {
             // Skip this broker: it has no leader to forward to, and would only delay the others.
             let others = addresses

@@ -48,9 +48,12 @@ impl Maintenance {
         drop(tokio::task::spawn_blocking(check).await);
     }
 
-    /// Records that this broker is still running, with the wall time.
+    /// Records a new incarnation id and the wall time in the identity file, then confirms that id
+    /// in the metadata. This lets the cluster detect a data directory that is later replaced by an
+    /// older copy.
     async fn confirm_incarnation(self: Arc<Self>) {
-        // Writing the identity would erase the failure marker meant for the next start.
+        // The identity file holds a failure marker for the next start, which another write would
+        // erase.
         if self.storage.has_failed() {
             return;
         }

@@ -31,7 +31,7 @@ pub(super) struct MonitorParts {
     pub(super) peers: Arc<Peers>,
 }
 
-/// Runs for as long as it is polled.
+/// Runs the health monitor until the future is dropped.
 pub(super) async fn run(parts: MonitorParts) {
     let MonitorParts {
         cluster,
@@ -120,7 +120,8 @@ async fn propose(metadata: &MetadataHandle, command: Command) {
             impairment: Some(cause),
             ..
         } => {
-            tracing::warn!(%cause, "this broker is impaired; other brokers take over its leaderships where possible")
+            tracing::warn!(%cause, "this broker is impaired; other brokers take over the leadership of its \
+                 partitions where possible")
         }
         Command::SetImpairment { .. } => tracing::info!("this broker may lead again"),
         _ => tracing::info!("this broker leads its preferred partitions again"),

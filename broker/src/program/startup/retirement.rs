@@ -1,5 +1,5 @@
-//! Stops a broker that `headwater quorum recover` has retired. Such brokers can be a majority of
-//! the old quorum, and would otherwise serve clients as a second cluster.
+//! Stops a broker that `headwater quorum recover` has retired. The retired brokers can form a
+//! majority of the old quorum, and would otherwise keep serving clients as a second cluster.
 
 use futures::future::join_all;
 use headwater_core::ids::{BrokerId, ClusterId};
@@ -11,7 +11,9 @@ use crate::peer::Peers;
 use crate::runtime::limits::{RETIREMENT_CHECK_INTERVAL, RETIREMENT_CHECK_TIMEOUT};
 use crate::storage::data_dir::Storage;
 
-/// Polls the fenced brokers, because the survivor of a recovery appears fenced in the old quorum.
+/// Periodically queries the fenced brokers whether this broker has been retired, and aborts it if
+/// so. Only fenced brokers are queried, because the broker that survived the recovery has left the
+/// old quorum and is therefore fenced there.
 pub(super) async fn stop_if_retired(
     cluster: ClusterId,
     metadata: &MetadataHandle,
@@ -27,8 +29,8 @@ pub(super) async fn stop_if_retired(
             .collect();
         drop(image);
         let is_retired = join_all(checks).await.contains(&Some(true));
-        // After a normal decommission, this broker's own metadata shows the retirement within one
-        // interval.
+        // Wait one interval to rule out a normal decommission. In that case the retirement appears
+        // in this broker's own metadata by then, and there is no need to abort.
         tokio::time::sleep(RETIREMENT_CHECK_INTERVAL).await;
         if is_retired && !metadata.image().is_retired(own_id) {
             return storage.abort(

@@ -139,12 +139,12 @@ impl Running {
         &self.broker
     }
 
-    /// Commands proposed through it bypass authorisation.
+    /// Returns the metadata handle. Commands proposed through it bypass authorisation.
     pub fn metadata(&self) -> &MetadataHandle {
         &self.metadata
     }
 
-    /// The values behind `/metrics`.
+    /// Returns the metrics that `/metrics` exports.
     pub fn metrics(&self) -> &Metrics {
         &self.metrics
     }
@@ -166,8 +166,8 @@ impl Running {
     /// # Errors
     /// As [`Running::stop_for_exit`].
     pub async fn stop(self) -> anyhow::Result<()> {
-        // Keep the last reference here: another thread would unlock the directory only after the
-        // count has dropped.
+        // Hold a reference so that the last one is dropped here. If another thread dropped the last
+        // one, the count could reach zero before that thread has released the lock.
         let disk = self.disk.clone();
         let result = self.stop_for_exit().await;
         let released = async {
@@ -232,8 +232,8 @@ impl Running {
     }
 }
 
-/// Transfers this broker's leaderships immediately. Otherwise they would move only when its session
-/// expires.
+/// Transfers the leadership of this broker's partitions by fencing the broker. Otherwise they would
+/// get new leaders only when its session expires.
 async fn transfer_leaderships(metadata: &MetadataHandle) {
     let image = metadata.image();
     let registration = image.broker(metadata.own_id());

@@ -26,7 +26,7 @@ use crate::runtime::net::{ConnectionLimit, Incoming};
 use crate::tier::{BrokerTier, Driver, DriverParts};
 use crate::{protocol::grpc, protocol::kafka};
 
-/// Every log is open.
+/// The startup stage in which every log is open.
 pub(super) struct LogsOpen {
     pub(super) base: StartupContext,
     pub(super) data: OpenData,
@@ -86,14 +86,16 @@ impl LogsOpen {
         Ok(self.start_listeners(broker))
     }
 
-    /// Without an internal listener there are no other brokers.
+    /// Starts the tasks that communicate with other brokers. Does nothing without an internal
+    /// listener.
     fn start_peer_tasks(&mut self, memory: &Memory) {
         let LogsOpen { base, data, .. } = self;
         let Some(peers) = base.peers.clone() else {
             return;
         };
         let process = &mut base.process;
-        // Runs until no client is served: requests wait for followers and ISR changes.
+        // Replication keeps running until the last client has been served, because in-flight
+        // requests wait for followers and for ISR changes.
         let replicas = replicas::run(
             &base.settings,
             data,
@@ -150,7 +152,8 @@ impl LogsOpen {
         }
     }
 
-    /// Starts the tasks that watch this broker's fencing, its contact with the quorum, and the groups' lag.
+    /// Starts the tasks that monitor whether this broker is fenced, whether it can reach the
+    /// quorum, and the consumer groups' lag.
     fn start_monitors(
         &mut self,
         groups: Arc<Groups>,

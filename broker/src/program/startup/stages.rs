@@ -57,7 +57,7 @@ impl StartupContext {
     }
 }
 
-/// All listeners are bound, and metrics and health are served.
+/// The startup stage in which all listeners are bound, and metrics and health are served.
 pub(super) struct Listening {
     base: StartupContext,
     internal: Option<(TcpListener, Arc<Secret>)>,
@@ -179,7 +179,8 @@ impl Listening {
     }
 }
 
-/// The data directory is locked and identified, and the internal listener is serving.
+/// The startup stage in which the data directory is locked, its identity is read, and the internal
+/// listener is serving.
 pub(super) struct Identified {
     base: StartupContext,
     directory: Directory,
@@ -246,7 +247,8 @@ impl Identified {
         if !settings.join.is_empty() && identity.broker().is_none() {
             return Ok(Admission::Join(settings.join.clone()));
         }
-        // Forming would create a second cluster with the same UUID.
+        // After an unfinished join, the directory already has the existing cluster's UUID. Forming
+        // would create a second cluster with that UUID, so the broker must join again.
         let must_join = self.directory.has_unfinished_join();
         match identity.cluster() {
             Some(cluster) if !must_join => return Ok(Admission::Form(cluster)),
@@ -282,7 +284,7 @@ impl Identified {
     }
 }
 
-/// The data directory belongs to a cluster.
+/// The startup stage in which the data directory belongs to a cluster.
 pub(super) struct Formed {
     base: StartupContext,
     directory: Directory,

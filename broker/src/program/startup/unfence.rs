@@ -10,8 +10,9 @@ use crate::runtime::lifecycle::Readiness;
 use crate::runtime::limits::FENCED_POLL_INTERVAL;
 use crate::storage::data_dir::Storage;
 
-/// Requests unfencing whenever the metadata shows this broker as fenced: after each start, and
-/// after each lost session. Reports it if the broker was retired.
+/// Requests unfencing whenever the metadata shows this broker as fenced, which is the case after
+/// each start and after each lost session. If the broker has been decommissioned, marks it as not
+/// ready and returns.
 pub(super) async fn run(
     metadata: MetadataHandle,
     storage: Arc<Storage>,

@@ -98,7 +98,8 @@ async fn a_stalled_client_does_not_delay_shutdown() {
     let server = start().await;
     let mut silent = TcpStream::connect(server.address).await.unwrap();
     silent.write_all(b"GET /metr").await.unwrap();
-    // Once the server responds to a later connection, it has accepted this one.
+    // Connections are accepted in order, so a response on a later one proves that the stalled one
+    // was accepted.
     get(&server, "/livez").await;
     let started = Instant::now();
     server.stop.send(()).unwrap();

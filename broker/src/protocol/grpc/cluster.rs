@@ -269,7 +269,8 @@ fn metadata(
         metadata.topics = visible.map(|topic| topic_to_wire(broker, topic)).collect();
         return Ok(metadata);
     }
-    // Deduplicate, or a small request that repeats a name would get a huge response.
+    // Deduplicate the names. Otherwise a small request that repeats a name would get a huge
+    // response.
     let mut seen = BTreeSet::new();
     for name in topics.iter().filter(|name| seen.insert(*name)) {
         match broker.get_topic(principal, name) {

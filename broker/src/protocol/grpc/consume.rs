@@ -1,8 +1,8 @@
 //! `Consume`: the stream of one group member.
 //!
-//! A task acts for the member: it receives the client's messages, calls the group's coordinator and
-//! passes on the member's assignment. Records are read by the response stream ([`responses`]), so
-//! that heartbeats and commits are processed however slowly the client reads.
+//! Each member has a task that receives the client's messages, calls the group's coordinator and
+//! forwards the member's assignment. Records are read separately, by the response stream
+//! ([`responses`]), so that heartbeats and commits are processed even if the client reads slowly.
 
 mod event;
 mod member;

@@ -28,7 +28,7 @@ pub(super) struct Cursor {
     pub(super) next_offset: Offset,
     /// The offset to stop at, if the stream is bounded.
     pub(super) until: Option<Offset>,
-    /// The partition's offsets when it was last read.
+    /// The partition's log start and high watermark when it was last read.
     bounds: Option<Bounds>,
     /// While set, the cursor is idle. The task wakes the waiter when a remote or leaderless
     /// partition should be read again.
@@ -76,14 +76,14 @@ impl Cursor {
     }
 }
 
-/// A stream's cursors, keyed by stream-local numbers.
+/// A stream's cursors, keyed by ids that are unique within the stream.
 #[derive(Default)]
 pub(super) struct Cursors {
     cursors: BTreeMap<usize, Cursor>,
     next_number: usize,
     /// Round-robin queue of the cursors that may have data, so that none is starved.
     ready: VecDeque<usize>,
-    /// Woken when one of the other cursors has data.
+    /// Woken when a cursor that is not in `ready` has data.
     waiter: Arc<Waiter>,
 }
 
@@ -131,7 +131,8 @@ impl Cursors {
                 if let Route::Local(partition) = &cursor.partition {
                     partition.handle.publisher.watch(&self.waiter, number);
                 }
-                // Check again: data that arrived before the registration wakes no waiter.
+                // Check again, because data that arrived just before the registration would not
+                // wake the waiter.
                 if !cursor.may_have_data() {
                     continue;
                 }
@@ -212,8 +213,9 @@ impl CursorReader {
         Some(fetched)
     }
 
-    /// Whether to retry because leadership has moved or is about to; also updates the cursor's
-    /// route. A direct client gets the error instead.
+    /// Returns whether to retry the read because the partition's leader has changed or is being
+    /// elected, and updates the cursor's route. Always false for a client that connects to leaders
+    /// directly, which gets the error instead.
     fn waits_for_leader(&self, broker: &Broker, cursor: &mut Cursor, error: &BrokerError) -> bool {
         let is_leader_change =
             matches!(error.reason(), Reason::NotLeader | Reason::PartitionOffline);
@@ -231,8 +233,8 @@ impl CursorReader {
     }
 }
 
-/// Wakes the cursor once there are records after its position, or an error. The next read returns
-/// either.
+/// Wakes the cursor once its remote partition has records after the cursor's position, or returns
+/// an error. The result is discarded; the cursor's next read fetches it again.
 async fn wait(broker: Arc<Broker>, entry: FetchEntry, waiter: Arc<Waiter>, number: usize) {
     let wait = FetchRequest {
         entries: vec![Ok(entry)],

@@ -1,5 +1,5 @@
-//! Limits the repeated elements of a request before it is decoded: an element of two bytes on the
-//! wire takes a hundred in memory.
+//! Limits the number of repeated elements in a request before it is decoded, because an element of
+//! two bytes on the wire can take a hundred bytes in memory.
 
 use bytes::Buf;
 use prost::DecodeError;
@@ -40,7 +40,8 @@ fn records(message: &mut dyn Buf, path: &[u32]) -> Result<(), Status> {
 }
 
 fn partitions(message: &mut dyn Buf, field: &str, path: &[u32]) -> Result<(), Status> {
-    // Each partition may come with its own topic entry.
+    // The limit is doubled because topic entries are counted too, and each partition may have its
+    // own.
     let max = 2 * REQUEST_PARTITIONS_MAX;
     check_limit(max, field, "spread them over several calls", message, path)
 }

@@ -15,7 +15,8 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::findings::{Finding, FindingReason as Reason, Severity};
 use crate::runtime::limits::REPORT_BYTES_MAX;
 
-/// Every broker derives these from its metadata, so a report takes them from one broker that is in the quorum.
+/// Reasons of findings that every broker derives from its copy of the metadata. To avoid duplicates
+/// and stale findings, a report takes them from a single broker that is in contact with the quorum.
 const FROM_METADATA: [Reason; 6] = [
     Reason::QuorumLost,
     Reason::NoLeader,
@@ -34,7 +35,8 @@ impl Service {
         let local = self.broker.health(principal)?;
         let local = response(local.into_iter().map(to_wire).collect(), Vec::new());
         let others = self.broker.remote().other_brokers();
-        // The operator queries each broker itself.
+        // The Kubernetes operator and clients that connect to brokers directly query each broker
+        // themselves.
         if principal.is_direct() || *principal == Principal::operator() || others.is_empty() {
             return Ok(local);
         }
@@ -57,7 +59,7 @@ impl Service {
     }
 }
 
-/// The first response must be this broker's.
+/// Merges the brokers' reports into one. The first response must be this broker's.
 fn merge(
     responses: Responses<v1::GetHealthResponse>,
     node_name: impl Fn(BrokerId) -> String,

@@ -1,5 +1,5 @@
 //! The internal listener. A caller with the cluster secret can query this broker's identity, make
-//! it form or join a cluster and, once it serves, call the public services.
+//! it form or join a cluster and, once the broker has finished starting, call the public services.
 
 use std::future::Future;
 use std::sync::{Arc, OnceLock};
@@ -155,8 +155,8 @@ pub(crate) async fn serve(
     }
 }
 
-/// Raises the connection limit as brokers join. Allows twice each broker's connections, because a
-/// broken connection counts until its keepalive fails.
+/// Raises the connection limit as brokers join. Each broker is allowed twice the connections that
+/// it needs, because a broken connection still counts against the limit until its keepalive fails.
 async fn grow_with_cluster(
     limiter: ConnectionLimit,
     mut metadata: watch::Receiver<Option<MetadataHandle>>,
@@ -310,8 +310,8 @@ impl BrokerService for InternalService {
 }
 
 impl InternalService {
-    /// Requests that startup form or join a cluster, and waits until the data directory belongs to
-    /// it.
+    /// Asks the startup task to form or join a cluster, and waits until the data directory belongs
+    /// to that cluster.
     async fn admit(
         &self,
         cluster_id: &str,
@@ -339,7 +339,8 @@ impl InternalService {
             return Err(rejected(Reason::DiskNotEmpty, message));
         }
         if before.is_none_or(|before| before == cluster) {
-            // If another admission is already pending, wait for its outcome.
+            // Sending fails if another request to form or join is already pending. In that case,
+            // the code below waits for that request's outcome.
             let _ = self.lifecycle.admissions.try_send(admission(cluster));
         }
         let joined = status_watch.wait_for(|status| status.cluster.is_some());
@@ -352,8 +353,8 @@ impl InternalService {
     }
 }
 
-/// Validates a configuration file together with this process's environment variables, as a start
-/// would.
+/// Validates a configuration file together with this process's environment variables, as the broker
+/// would at startup.
 fn check(yaml: String) -> anyhow::Result<Settings> {
     let names = KEYS.iter().map(Key::variable);
     let variables = names.filter_map(|name| std::env::var(&name).ok().map(|text| (name, text)));

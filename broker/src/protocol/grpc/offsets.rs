@@ -22,7 +22,8 @@ pub(super) fn partitions(
     let (mut keys, mut whole_topics) = (Vec::new(), BTreeSet::new());
     for v1::TopicPartitions { topic, partitions } in requested {
         match partitions.as_slice() {
-            // Deduplicate, or a small request that repeats a name would get a huge response.
+            // Deduplicate the topics. Otherwise a small request that repeats a name would get a
+            // huge response.
             [] if !whole_topics.insert(topic) => {}
             [] => keys.extend(broker.partition_keys(principal, action, topic)?),
             partitions => {

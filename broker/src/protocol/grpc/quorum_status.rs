@@ -90,7 +90,8 @@ impl Service {
             lag_entries: progress.lag.map(|lag| lag as i64),
         };
         let mut progress = quorum.progress;
-        // A single broker runs no quorum that would report its progress.
+        // A single broker runs no quorum, so nothing reports its progress. Add an entry for it
+        // here.
         if quorum.leader == Some(own_id) {
             progress.entry(own_id).or_insert(Progress {
                 responded_ms: Some(now_ms),
@@ -110,8 +111,8 @@ impl Service {
     }
 }
 
-/// Prefers a view from within the quorum, then the higher term, then the leader's, then this
-/// broker's.
+/// Selects the most current view. In order of priority, prefers a broker that is in contact with
+/// the quorum, the higher term, the leader's view, and this broker's own view.
 fn best_view(
     own: v1::GetQuorumResponse,
     responses: Responses<v1::GetQuorumResponse>,
@@ -122,7 +123,7 @@ fn best_view(
     };
     let mut best = own;
     for (id, mut view) in responses.succeeded {
-        // Older versions set neither field.
+        // Brokers of older versions set neither `view_of` nor `in_quorum`.
         view.view_of = Some(id.0 as i32);
         view.in_quorum.get_or_insert(view.leader >= 0);
         if rank(&view) > rank(&best) {

@@ -45,7 +45,8 @@ pub(crate) async fn serve(
     stopped: impl Future<Output = ()>,
 ) {
     let limits = &settings.limits;
-    // The window limits what a client can send before the in-flight memory budget applies.
+    // The HTTP/2 flow control window limits how much a client can send before the in-flight memory
+    // budget applies.
     let window = u32::try_from(settings.memory.produce_bytes / 4)
         .unwrap_or(u32::MAX)
         .clamp(

@@ -1,9 +1,11 @@
 //! `ProduceStream`: receives batches and sends coalesced acks, in order for each partition.
 //!
 //! A task reads the client's messages, and the response stream builds the acks. They share a queue
-//! for each partition, which holds the batches in order until they are acknowledged. A batch
-//! consumes the client's credit (checked, never awaited) and the broker's in-flight budget
-//! (awaited, which closes the client's flow control window). Its ack releases both.
+//! for each partition, which holds the batches in order until they are acknowledged.
+//!
+//! A batch counts against two limits until it is acknowledged. The first is the client's credit;
+//! exceeding it is an error. The second is the broker's in-flight memory budget; while that is
+//! exhausted, the task stops reading, so HTTP/2 flow control blocks the client.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;
@@ -230,7 +232,8 @@ impl Reader {
             index: self.next_index,
         };
         self.next_index += 1;
-        // Limit the number of batches too, because tiny ones cost almost no credit.
+        // Limit the number of unacknowledged batches as well as their size, because tiny batches
+        // consume almost no credit.
         let permit = self
             .batch_permits
             .clone()
@@ -273,9 +276,11 @@ impl Reader {
         Ok(())
     }
 
-    /// Assigns the batch its position in the partition's order. Positions count every batch sent,
-    /// so a rejection, here or by the replica, leaves a gap that fails all later batches of the
-    /// same window.
+    /// Assigns the batch its position in the partition's order, and returns the ack queue's index,
+    /// the window and the position.
+    ///
+    /// Every batch that the client sends takes a position. A batch that is rejected, here or by the
+    /// replica, therefore leaves a gap, which makes all later batches of the same window fail.
     fn assign_position(
         &mut self,
         batch: &v1::ProduceStreamBatch,
@@ -394,7 +399,8 @@ impl Reader {
         if let Some(last) = self.shared.lock().queues[slot.queue].in_flight.back_mut() {
             last.result = Some(Err(error));
         }
-        // Wakes the response stream. The actual result is already in the queue.
+        // This reply only wakes the response stream. Its result is a placeholder and is ignored,
+        // because the real error is already in the queue.
         drop(self.replies.send(StreamReply {
             slot,
             result: Err(Rejection::OrderBroken),

@@ -1,5 +1,6 @@
-//! `Subscribe`: an endless fetch. A message is read only after the connection has taken the
-//! previous one, so a stalled reader holds the memory of at most two messages.
+//! `Subscribe`: a fetch that streams records continuously. The records for a message are read only
+//! after the connection has taken the previous message, so a stalled client holds the memory of at
+//! most two messages.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;

@@ -102,7 +102,8 @@ impl TierService for Service {
 }
 
 impl Service {
-    /// Returns the oldest offset on each remote leader's disk, by topic and partition.
+    /// Returns the oldest offset that each partition's leader still has on its local disk, by topic
+    /// and partition. Empty in a single-broker cluster.
     async fn local_starts(
         &self,
         principal: &Principal,

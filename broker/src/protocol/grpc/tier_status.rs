@@ -27,7 +27,8 @@ impl Service {
         }
         let image = self.broker.image();
         let visible = self.broker.tier_topics(&image, principal, topics)?;
-        // Other brokers may have another default namespace.
+        // Send fully qualified topic names, because other brokers may have a different default
+        // namespace.
         let names = visible.iter().filter(|_| !topics.is_empty());
         let request = v1::GetTierStatusRequest {
             topics: names.map(|topic| topic.name.to_string()).collect(),
@@ -110,7 +111,8 @@ impl Service {
         let own_id = self.broker.id();
         let stopped = stopped.map(|cause| format!("broker {own_id} uploads nothing: {cause}"));
         let (last_error, last_error_time_ms) = state.last_error.unzip();
-        // The uploader's own count lags, and freezes once uploads have stopped.
+        // Also compute the backlog from the partitions, because the uploader's count can be out of
+        // date and is no longer updated once uploads have stopped.
         let backlog_bytes = partitions.iter().map(|it| it.backlog_bytes).sum();
         Some(v1::TierInfo {
             url: tier.url.clone(),
@@ -126,7 +128,8 @@ impl Service {
     }
 }
 
-/// Sums the counts. State and times come from the less healthy broker.
+/// Merges the tier status of two brokers. Counts are summed; reachability and the last error come
+/// from the less healthy broker.
 fn merge(first: v1::TierInfo, second: v1::TierInfo) -> v1::TierInfo {
     let last_success_time_ms = first.last_success_time_ms.max(second.last_success_time_ms);
     let stopped: Vec<_> = [&first.uploads_stopped, &second.uploads_stopped]

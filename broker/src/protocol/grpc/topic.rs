@@ -49,7 +49,8 @@ impl Service {
         for (broker, response) in responses.succeeded {
             for reported in response.partitions {
                 let index = usize::try_from(reported.partition).unwrap_or(usize::MAX);
-                // Ignore reports from a deposed leader that does not know it yet.
+                // Ignore reports from a former leader that does not yet know that it has been
+                // replaced.
                 if let Some(current) = partitions.get_mut(index)
                     && reported.leader == broker.0 as i32
                     && reported.leader_epoch >= current.leader_epoch
@@ -266,7 +267,7 @@ impl TopicService for Service {
 
 /// Validates a page token, which is the name of the previous page's last topic.
 fn check_page_token(token: &str) -> Result<(), BrokerError> {
-    // Internal topics are listed too.
+    // Reserved names are valid tokens, because internal topics are listed too.
     match TopicName::parse(token, "") {
         Ok(_) | Err(NameError::Reserved) => Ok(()),
         Err(_) if token.is_empty() => Ok(()),
@@ -366,7 +367,8 @@ fn parse_change(topic: Option<v1::Topic>, paths: &[String]) -> Result<TopicChang
     })
 }
 
-/// Omits settings that a client merely writes back unchanged, so that they keep their Kafka values.
+/// Removes the settings that a client merely writes back with their current value. Changing a
+/// setting would discard the value that was set for it through the Kafka API.
 fn without_unchanged(mut change: TopicChange, paths: &[String], topic: &Topic) -> TopicChange {
     for setting in TOPIC_SETTINGS {
         let is_named = paths.iter().any(|path| path == setting.path);

@@ -140,7 +140,8 @@ where
             if let Some(method) = method {
                 metrics.observe_request(method.trim_start_matches('/'), started.elapsed());
             }
-            // Generated servers report undecodable requests without a reason; add one.
+            // The generated servers reject an undecodable request with a status that has no
+            // Headwater error reason. Add the reason here.
             if let Some(status) = Status::from_header_map(response.headers()) {
                 *response.headers_mut() = status::from_decode_error(status)
                     .into_http::<()>()
@@ -154,7 +155,8 @@ where
     }
 }
 
-/// A response body whose bytes hold their memory reservation.
+/// A response body that attaches the response's memory reservation to each chunk, so that the
+/// memory is released only when the chunk is dropped.
 pub(super) struct HoldBody<B> {
     inner: B,
     held: Option<HeldMemory>,

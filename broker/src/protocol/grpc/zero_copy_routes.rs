@@ -1,5 +1,5 @@
-//! Serves the methods that carry batches without the generated servers, which copy each message
-//! once more.
+//! Hand-written routes for the methods that carry batches. They bypass the generated servers, which
+//! would make an extra copy of each message.
 
 use std::convert::Infallible;
 use std::task::{Context, Poll};
@@ -20,7 +20,8 @@ use crate::peer::rpc::into_http_response;
 use crate::runtime::limits::{READ_REQUEST_BYTES_MAX, REQUEST_BYTES_MAX};
 use crate::runtime::memory::HeldMemory;
 
-/// Wraps a generated server, and passes all other methods to it.
+/// Wraps a generated server. Serves the methods that carry batches itself, and passes all other
+/// methods to the generated server.
 #[derive(Clone)]
 pub(super) struct ZeroCopyRoutes<S> {
     pub(super) service: Service,

@@ -30,9 +30,12 @@ impl Address {
         Address { host, port }
     }
 
-    /// Whether to serve the client in proxy mode, advertising only this address for the whole
-    /// cluster. By default that applies to a loopback connection to a broker whose registered
-    /// address is not loopback: such a client has no port forward to each broker.
+    /// Whether to serve the client in proxy mode, in which this address is advertised for the whole
+    /// cluster.
+    ///
+    /// Unless `listen.kafka_brokers` decides, proxy mode is used when the client connected over
+    /// loopback but the broker's registered address is not a loopback address. Such a client has
+    /// come through a port forward, and cannot reach the other brokers.
     pub(super) fn is_proxy(
         listen: &Listen,
         local_address: SocketAddr,

@@ -78,8 +78,9 @@ fn repeated_name(name: &Str) -> BrokerError {
     )
 }
 
-/// Indexes the topics that have `.` or `_` in their names by the name with `.` replaced by `_`.
-/// Such names collide in Kafka's metrics.
+/// Returns the topics that have `.` or `_` in their names, keyed by the name with every `.`
+/// replaced by `_`. Kafka rejects a new topic whose key matches an existing one, because their
+/// metric names would collide.
 fn similar_names(caller: &Caller) -> HashMap<String, TopicName> {
     let image = caller.broker.image();
     let kafka_name = image
@@ -208,7 +209,8 @@ async fn add_partitions(
     let (broker, image) = (&caller.broker, caller.broker.image());
     let topic = names::topic(caller, &image, Action::Administer, &requested.name)?;
     let count = u32::try_from(requested.count).unwrap_or(0);
-    // A count that adds no partitions is reported before any error in the assignments.
+    // Parse the assignments only if the count adds partitions. Otherwise the invalid count must be
+    // the error that is reported.
     let assignments = match &requested.assignments {
         Some(assigned) if count as usize > topic.partitions.len() => {
             let lists: Vec<_> = assigned.iter().map(|it| it.broker_ids.as_slice()).collect();

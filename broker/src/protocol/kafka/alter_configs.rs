@@ -145,7 +145,8 @@ async fn alter(
     };
     let (broker, principal) = (&caller.broker, &caller.principal);
     broker.authorize(principal, Action::Administer, Resource::Cluster)?;
-    // Nothing can have been set, so a deletion succeeds. Tools clear throttles that way.
+    // These resources never have dynamic settings, so deleting one is a no-op and succeeds. Kafka's
+    // tools rely on this when they clear replication throttles.
     let mut configs = alteration.configs.iter();
     match configs.find(|(_, operation, _)| *operation != DELETE) {
         Some((key, ..)) => Err(invalid_key(key, &format!("cannot be set: {remedy}"))),
@@ -175,7 +176,8 @@ async fn alter_topic(
     };
     let edited = broker.edit_topic(principal, name.as_str(), validate_only, edit);
     match edited.await {
-        // Kafka validates the settings first.
+        // Kafka validates the settings before it looks up the topic, so an invalid setting takes
+        // precedence over the missing topic.
         Err(error @ BrokerError::TopicNotFound { .. }) => {
             settings::apply(caller, None, changes).and(Err(error))
         }

@@ -10,7 +10,8 @@ pub(super) fn broker_ids(brokers: &[BrokerId]) -> Vec<i32> {
     brokers.iter().map(|broker| broker.0 as i32).collect()
 }
 
-/// Parses the replicas of one partition. The metadata validates the rest.
+/// Parses the broker ids of one partition's replicas. Further validation happens when the metadata
+/// applies the command.
 pub(super) fn replicas(ids: &[i32]) -> Result<Vec<BrokerId>, BrokerError> {
     if ids.is_empty() {
         return Err(BrokerError::invalid(
@@ -25,8 +26,8 @@ pub(super) fn replicas(ids: &[i32]) -> Result<Vec<BrokerId>, BrokerError> {
     ids.iter().map(parse).collect()
 }
 
-/// Parses the replicas of new partitions. `None` leaves placement to the cluster, which also
-/// applies if a client sees the cluster as one broker and names only that one.
+/// Parses the replicas of new partitions. Returns `None`, which leaves placement to the cluster, if
+/// a proxied client assigns every partition to the only broker that it can see.
 pub(super) fn of_new_partitions(
     caller: &Caller,
     lists: &[&[i32]],

@@ -202,7 +202,8 @@ pub(super) async fn delete(caller: &Caller, request: OffsetDeleteRequest) -> Off
     };
     let mut codes = match deleted.await {
         Ok(results) => checked.codes(caller, Ok(results)),
-        // Clients expect group-level errors only in this field.
+        // Clients expect a group-level error in the top-level `error_code`, not in the
+        // per-partition results.
         Err(error) => {
             return OffsetDeleteResponse {
                 error_code: coordinator_code(caller, &error),
@@ -297,7 +298,8 @@ async fn fetch_group(
         topic.partition_indexes.retain(is_new);
     }
     let image = caller.broker.image();
-    // Kafka does not check whether a partition exists.
+    // As in Kafka, a partition that does not exist is not an error. It is reported as having no
+    // offset.
     let key = |topic: &OffsetFetchRequestTopics, index| {
         partition_key(caller, &image, Action::Describe, &topic.name, index).ok()
     };
@@ -333,8 +335,9 @@ async fn fetch_group(
     for (key, progress) in offsets {
         match progress {
             Progress::Committed(committed) => committed_offsets.insert(key, committed),
-            // Otherwise a consumer that starts at the log end would skip the records written before
-            // it discovered the partition.
+            // The group has no offset yet in a newly added partition. Report the log start as its
+            // committed offset. Otherwise a consumer that resets to the log end would skip the
+            // records written before it discovered the partition.
             Progress::NewPartition => {
                 committed_offsets.insert(key, log_start(caller, &image, key).await)
             }

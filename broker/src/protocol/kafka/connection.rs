@@ -55,8 +55,9 @@ struct Frame {
     memory: Option<OwnedSemaphorePermit>,
 }
 
-/// A request with many batches. Each batch keeps the whole buffer alive, so the memory is released
-/// with the last one.
+/// The buffer of a request with many batches, together with its memory reservation. Each batch is a
+/// slice that keeps the whole buffer alive, so the reservation is released only when the last batch
+/// is dropped.
 struct LargeFrame {
     frame: BytesMut,
     _memory: Option<OwnedSemaphorePermit>,
@@ -118,9 +119,12 @@ pub(super) async fn serve(
     }
 }
 
-/// Resolves when the client should try another broker. Kafka's protocol cannot mark metadata as
-/// stale, but clients refresh theirs after a disconnect. A client that still receives records is
-/// kept, because this broker may be the only one left.
+/// Resolves when this broker is isolated from the quorum and the client has fetched no records for
+/// a while. The connection is then closed so that the client tries another broker: Kafka's protocol
+/// cannot mark metadata as stale, but clients refresh theirs after a disconnect.
+///
+/// A client that still receives records stays connected, because this broker may be the only one
+/// left.
 async fn idle_while_isolated(caller: &Caller) {
     let mut contact = caller.broker.contact();
     loop {
@@ -161,8 +165,9 @@ async fn receive(
                 Box::pin(produce::append(caller, header.version, request, memory).await)
             }
             request => {
-                // These responses reserve no memory, so wait for an empty queue: they must not pile
-                // up for a client that does not read.
+                // Responses other than produce responses may be queued without a memory
+                // reservation. Wait until the response queue is empty, so that they cannot pile up
+                // for a client that does not read them.
                 let response = async {
                     drop(responses.reserve_many(KAFKA_RESPONSES_WAITING_MAX).await);
                     request::dispatch(caller, &header, request).await
@@ -180,7 +185,8 @@ async fn receive(
     }
 }
 
-/// Copies the strings that live until the response is sent. As slices, they would keep the request's buffer alive.
+/// Replaces the strings that are needed until the response is sent with copies. The originals are
+/// slices of the request's buffer, and would keep all of it alive.
 fn detach(header: &mut RequestHeader, request: &mut ProduceRequest) {
     let names = request.topic_data.iter_mut().map(|topic| &mut topic.name);
     for text in names.chain(&mut header.client_id) {

@@ -61,7 +61,8 @@ async fn delete_one(
     broker
         .route_for(principal, topic, partition)
         .map_err(code)?;
-    // Connect and Streams keep their state in compacted topics.
+    // As in Kafka, records cannot be deleted from a compacted topic. Kafka Connect and Kafka
+    // Streams keep their state in such topics.
     let has_no_policy =
         settings::override_value(&topic.config, "cleanup.policy").is_some_and(|it| it.is_empty());
     if broker.effective(topic).cleanup_policy == CleanupPolicy::Compact && !has_no_policy {

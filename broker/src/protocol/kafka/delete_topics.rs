@@ -53,7 +53,8 @@ pub(super) async fn delete(caller: &Caller, request: DeleteTopicsRequest) -> Del
         } else if repeated.contains(entry) {
             Err(invalid("the topic appears more than once; name it once"))
         } else if named.contains(&topic_id) {
-            // The entry that has the topic's name reports the conflict.
+            // This topic is requested both by id and by name. The conflict is reported once, in the
+            // entry that has the name.
             continue;
         } else {
             match find(caller, &image, entry) {

@@ -39,8 +39,8 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         Reason::OutOfOrderSequence | Reason::SequenceReused | Reason::OrderBroken => {
             Code::OutOfOrderSequenceNumber
         }
-        // The only code that every producer treats as transient without looking up the leader
-        // again.
+        // `NOT_ENOUGH_REPLICAS` is the only code that every producer treats as transient and
+        // retries without looking up the leader again.
         Reason::UnknownProducer
         | Reason::TooManyProducers
         | Reason::TooManyUnacked
@@ -49,7 +49,8 @@ pub(super) fn code(error: &BrokerError) -> ErrorCode {
         | Reason::StorageFull
         | Reason::Draining => Code::NotEnoughReplicas,
         Reason::OutcomeUnknown => Code::NotEnoughReplicasAfterAppend,
-        // Kafka requests carry no revision, so a mismatch means that the retries ran out of time.
+        // Kafka requests carry no expected revision. A mismatch therefore means that the broker's
+        // own retries after concurrent updates ran out of time.
         Reason::QuorumLost | Reason::ChangeUnknown | Reason::RevisionMismatch => {
             Code::RequestTimedOut
         }
@@ -181,8 +182,10 @@ pub(super) fn to_failure(caller: &Caller, error: &BrokerError) -> (i16, Option<S
 }
 
 /// Returns the error code for a request that Kafka sends to a coordinator: a group request or a
-/// producer id request. Clients retry these only on the coordinator's own codes; Java's consumer
-/// throws on any other.
+/// producer id request.
+///
+/// Transient errors become `COORDINATOR_NOT_AVAILABLE`, because clients retry these requests only
+/// on coordinator error codes. The Java consumer throws an exception on any other code.
 pub(super) fn coordinator_code(caller: &Caller, error: &BrokerError) -> i16 {
     use ErrorCode as Code;
     caller.broker.observe_error(error);

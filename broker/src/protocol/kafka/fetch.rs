@@ -20,7 +20,8 @@ use crate::runtime::error::BrokerError;
 use crate::runtime::limits::REQUEST_PARTITIONS_MAX;
 use crate::storage::partition::read::Position;
 
-/// The session epochs of a full request, which requests either a new session or none.
+/// The session epochs that mark a full (not incremental) fetch: 0 requests a new session, and -1
+/// requests none.
 const FULL_REQUEST_EPOCHS: [i32; 2] = [0, -1];
 const READ_COMMITTED: i8 = 1;
 
@@ -42,8 +43,8 @@ pub(super) async fn fetch(caller: &Caller, mut request: FetchRequest) -> HeldRes
     let mut entries = Vec::new();
     for topic in &request.topics {
         let find = || names::topic(caller, &image, Action::Consume, &topic.topic);
-        // Look the topic up once. On failure it is repeated, because each partition needs its own
-        // error value.
+        // Look the topic up once for all its partitions. A failed lookup is repeated for each
+        // partition, because each needs its own error value.
         let cached = find().ok();
         entries.extend(topic.partitions.iter().map(|requested| {
             let topic = cached.map_or_else(find, Ok)?;
@@ -170,8 +171,8 @@ fn partition_data(
     }
 }
 
-/// Returns a fetch error code. Kafka's own consumer fails permanently on any code outside this
-/// list.
+/// Returns the error code for a partition in a fetch response. Codes that Kafka's Java consumer
+/// does not expect make it fail permanently, so they are replaced with `UNKNOWN_SERVER_ERROR`.
 fn fetch_error_code(caller: &Caller, error: &BrokerError) -> i16 {
     use ErrorCode as Code;
     let supported = [

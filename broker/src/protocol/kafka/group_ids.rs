@@ -1,7 +1,8 @@
-//! Group, member and instance ids from requests.
+//! Parses the group, member and instance ids in requests.
 //!
-//! Kafka has no limits for them. An id that is invalid here is replaced with one that no member
-//! has, so that the coordinator returns the same error as Kafka.
+//! Kafka does not restrict these ids, but Headwater does. An id that is invalid here is replaced
+//! with a placeholder that matches no member, so that the coordinator returns the same error as
+//! Kafka would.
 
 use headwater_core::group::classic::{Caller as Member, GenerationId};
 use headwater_core::group::{GroupKey, InstanceId, MemberId};
@@ -10,7 +11,8 @@ use headwater_kafka::Str;
 use super::Caller;
 use crate::runtime::error::BrokerError;
 
-/// Real member ids end in a UUID, and clients allow no parentheses in instance ids.
+/// Placeholder ids. They cannot collide with real ones: member ids end in a UUID, and clients do
+/// not allow parentheses in instance ids.
 const UNKNOWN: &str = "(unknown)";
 const EMPTY: &str = "(empty)";
 
@@ -26,7 +28,8 @@ impl Caller {
     }
 }
 
-/// The id may be empty: librdkafka forgets it when its session expires, and still commits under its last generation.
+/// Parses a member id, replacing an invalid one with a placeholder. An empty id does occur:
+/// librdkafka clears its id when its session expires, but still commits with its last generation.
 pub(super) fn member_id(id: &str) -> MemberId {
     MemberId::new(id)
         .or_else(|_| MemberId::new(UNKNOWN))
@@ -39,7 +42,8 @@ pub(super) fn new_instance_id(id: &str) -> Result<InstanceId, BrokerError> {
         .map_err(|error| BrokerError::invalid("group_instance_id", error.to_string()))
 }
 
-/// Parses the instance id in any other request.
+/// Parses the instance id in any request other than a first join. An invalid id is replaced with a
+/// placeholder.
 pub(super) fn instance_id(id: &str) -> InstanceId {
     new_instance_id(id)
         .or_else(|_| new_instance_id(UNKNOWN))

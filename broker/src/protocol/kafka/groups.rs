@@ -36,8 +36,8 @@ const TRANSACTION: i8 = 1;
 /// First FindCoordinator version that looks up several keys at once.
 const MULTI_KEY_SINCE: i16 = 4;
 
-/// Finds a group's coordinator. Until the groups topic exists, this broker names itself; the first
-/// group request then creates the topic and finds the real coordinator.
+/// Finds a group's coordinator. Until the groups topic exists, this broker returns itself; the
+/// first group request then creates the topic, which determines the real coordinator.
 fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCode, &'static str)> {
     let broker = &caller.broker;
     let group = caller.group(group).ok();
@@ -65,7 +65,8 @@ fn coordinator(caller: &Caller, group: &str) -> Result<(i32, Address), (ErrorCod
         ))
 }
 
-/// Finds coordinators. Transactions are rejected here, because every client then fails immediately.
+/// Finds coordinators. Transactional producers are rejected at this request, because an error here
+/// makes every client fail immediately.
 pub(super) fn coordinators(
     caller: &Caller,
     version: i16,
@@ -146,7 +147,8 @@ fn assignor(assignor: Assignor) -> &'static str {
     }
 }
 
-/// Empty for a group that only stores offsets, which Kafka's tools call a simple consumer group.
+/// Returns the group's protocol type. It is empty for a group that only stores offsets, which
+/// Kafka's tools call a simple consumer group.
 fn protocol_type(group: &GroupSummary) -> &str {
     match &group.classic_protocol {
         Some(agreed) => &agreed.protocol_type,
@@ -269,7 +271,7 @@ fn group_to_wire(caller: &Caller, group_id: Str, group: GroupDescription) -> Des
     }
 }
 
-/// Encodes a native member's server-side assignment in the format that Kafka's tools understand.
+/// Encodes the server-side assignment of a gRPC member in the format that Kafka's tools understand.
 fn assignment(caller: &Caller, image: &Image, partitions: &[PartitionKey]) -> Bytes {
     let mut topics: BTreeMap<String, Vec<i32>> = BTreeMap::new();
     for partition in partitions {

@@ -18,7 +18,8 @@ use crate::runtime::auth::{Action, Resource};
 /// The requested partitions by topic; `None` means all.
 type Selection = Option<BTreeMap<String, BTreeSet<i32>>>;
 
-/// A client that sees the cluster as one broker gets a directory for each real broker.
+/// Describes this broker's data directory. A proxied client, which sees the cluster as a single
+/// broker, gets one directory for each real broker.
 pub(super) async fn describe(
     caller: &Caller,
     request: DescribeLogDirsRequest,
@@ -41,7 +42,8 @@ pub(super) async fn describe(
                     ..Default::default()
                 },
             };
-            // Clients use the path as a key, and brokers often have the same one.
+            // Prefix the path with the broker id, because clients use the path as a key and brokers
+            // often have the same path.
             result.log_dir = format!("broker-{id}:{}", result.log_dir).into();
             results.push(result);
         }

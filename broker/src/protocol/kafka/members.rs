@@ -28,8 +28,9 @@ use crate::runtime::error::BrokerError;
 /// other than partitions.
 pub(super) const CONSUMER: &str = "consumer";
 
-/// The first versions in which, respectively, clients rejoin with an assigned member id, several
-/// members leave in one request, and a leader can be told to skip the assignment.
+/// The first versions with these features, in order: a new member must rejoin with the member id
+/// that it was assigned (`JoinGroup`), several members can leave in one request (`LeaveGroup`), and
+/// the leader can be told to skip the assignment (`JoinGroup`).
 const ID_FIRST_SINCE: i16 = 4;
 const MULTI_LEAVE_SINCE: i16 = 3;
 const SKIP_ASSIGNMENT_SINCE: i16 = 9;
@@ -109,7 +110,7 @@ fn read_join(
                 .map_or_else(String::new, |client| client.ip().to_string()),
         },
         session_timeout_ms,
-        // Version 0 has a single timeout for both purposes.
+        // Version 0 has no rebalance timeout, and uses the session timeout instead.
         rebalance_timeout_ms: match request.rebalance_timeout_ms {
             -1 => session_timeout_ms,
             ms => milliseconds(ms),

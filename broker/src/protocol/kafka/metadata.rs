@@ -26,8 +26,8 @@ use crate::runtime::auth::{Action, Resource};
 use crate::runtime::error::BrokerError;
 use crate::runtime::net::KAFKA_LISTENER;
 
-/// The node id of the single broker that clients see in proxy mode. Every real broker uses the same
-/// id, so nothing changes when a connection reaches another one.
+/// The node id of the single broker that clients see in proxy mode. Every real broker reports the
+/// same id, so a client notices no change when it reconnects to a different broker.
 const PROXY_NODE_ID: i32 = 0;
 
 /// The first version of `Metadata` in which Kafka accepts topic ids.
@@ -114,7 +114,7 @@ pub(super) async fn metadata(
         Some(requested) if version > 0 || !requested.is_empty() => {
             let has_ids = requested.iter().any(|topic| !topic.topic_id.is_nil());
             if has_ids && version >= TOPIC_IDS_VERSION {
-                // Kafka then ignores all names.
+                // If any topic is requested by id, Kafka ignores all names.
                 let ids = requested.iter().map(|topic| topic.topic_id);
                 let ids = distinct(ids.filter(|id| !id.is_nil()).collect(), |id| *id);
                 topics.extend(ids.into_iter().map(|id| by_id(caller, id)));
@@ -287,8 +287,8 @@ fn describe_partition(
     }
 }
 
-/// Describes a partition for a proxied client. Epochs are omitted, because only the real leader can
-/// serve epoch queries.
+/// Describes a partition for a proxied client. The leader epoch is omitted, because the client
+/// would use it in `OffsetForLeaderEpoch` requests, which only the real leader can serve.
 fn describe_proxied_partition(
     image: &Image,
     partition: &Partition,

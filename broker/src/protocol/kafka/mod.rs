@@ -62,7 +62,8 @@ struct Caller {
     client: Option<SocketAddr>,
     /// Closes the connection.
     close_handle: CloseHandle,
-    /// Shared with the pending produce responses.
+    /// The state of this connection's pipelined produce requests. Shared with their pending
+    /// responses.
     pipelines: Arc<Mutex<Pipelines>>,
     /// Notified when a fetch returns records.
     fetched: Notify,

@@ -1,8 +1,8 @@
-//! Maps topic names. Kafka has no namespaces: a bare name is in the default namespace, and
-//! `namespace.name` is in another.
+//! Maps topic names to and from Kafka, which has no namespaces. An unqualified name is in the
+//! default namespace, and a topic of another namespace is named `namespace.name`.
 //!
-//! Each topic has exactly one Kafka name. With two, group members that use different names would
-//! each read the whole topic.
+//! Each topic has exactly one Kafka name. If it had two, group members that use different names
+//! would each read the whole topic.
 
 use headwater_core::ids::{PartitionIdx, TopicId};
 use headwater_core::metadata::{Image, Topic};
@@ -21,8 +21,8 @@ use super::error::{Failure, failure};
 /// The name under which Kafka describes its metadata log.
 pub(super) const METADATA_TOPIC: &str = "__cluster_metadata";
 
-/// Whether Kafka keeps its own state in a topic of this name. Tools would mistake an ordinary topic
-/// for that state.
+/// Whether this is the name of one of Kafka's internal topics. Kafka's tools would mistake an
+/// ordinary topic of that name for the internal one.
 pub(super) fn is_internal(name: &str) -> bool {
     matches!(
         name,
@@ -66,8 +66,8 @@ pub(super) fn from_kafka(
     Ok(existing.unwrap_or(bare))
 }
 
-/// Returns the key of an existing, visible partition. The error is brief, since a request can
-/// repeat it many times.
+/// Returns the key of an existing, visible partition. The error message is short, because a
+/// response can contain it once for each requested partition.
 pub(super) fn partition(topic: Option<&Topic>, index: i32) -> Result<PartitionKey, Failure> {
     let unknown = |message| {
         failure(

@@ -190,9 +190,9 @@ pub(super) fn epoch_ends(
             .broker
             .route_for(&caller.principal, topic, requested.partition)?;
         let Route::Local(partition) = route else {
-            // Only the leader knows where epochs end, and this client cannot reach it. franz-go
-            // takes epochs from batches and reads nothing until it gets a response, so report that
-            // nothing was truncated.
+            // Only the leader knows where epochs end, and a proxied client cannot reach it.
+            // franz-go sends this request anyway, with epochs taken from batches, and reads nothing
+            // until it gets a response. Report that nothing was truncated.
             return Ok(epoch(requested.leader_epoch).map(|epoch| (epoch, Offset::MAX)));
         };
         partition.check_epoch(caller.leader_epoch(requested.current_leader_epoch))?;

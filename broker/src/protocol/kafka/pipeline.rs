@@ -1,11 +1,14 @@
 //! Tracks batches that an idempotent producer sent before it learned that an earlier one was
 //! rejected.
 //!
-//! If the cause of the rejection has cleared in between, the replica sees a gap in their sequences.
-//! librdkafka interprets `OUT_OF_ORDER_SEQUENCE_NUMBER` as a lost batch: it bumps its epoch and
-//! resends all unacknowledged batches of all partitions, which duplicates those that were stored.
-//! The connection is the only place that sees every rejection in order, whichever broker or layer
-//! caused it. It also signals to the leader whether an unknown producer may resume.
+//! If the cause of the rejection has cleared by the time such a batch arrives, the replica sees a
+//! sequence gap and returns `OUT_OF_ORDER_SEQUENCE_NUMBER`. librdkafka interprets that as a lost
+//! batch: it bumps its epoch and resends all unacknowledged batches of all partitions, which
+//! duplicates those that were stored. This module replaces that error with a retryable one.
+//!
+//! The state is kept per connection, because only the connection sees every rejection in order,
+//! whichever broker or layer caused it. The state also tells the leader whether a producer that it
+//! does not know may resume.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
@@ -33,7 +36,8 @@ const RETRYABLE: [ErrorCode; 7] = [
 #[derive(Default)]
 pub(super) struct Pipelines {
     hasher: RandomState,
-    /// Keys are hashes, because clients choose the length of topic names.
+    /// Keyed by a hash of topic, partition and producer, so that memory use does not depend on the
+    /// client-chosen length of topic names.
     pipelines: HashMap<u64, Pipeline>,
     /// Number of pipelines whose last batch was rejected.
     rejected: usize,
@@ -89,7 +93,7 @@ impl Pipelines {
     }
 
     /// Whether too many rejections are tracked, so that the connection must close. The client then
-    /// resends all unacknowledged batches in order, which needs no state.
+    /// resends all unacknowledged batches in order, so the tracked state is no longer needed.
     pub(super) fn is_over_limit(&self) -> bool {
         self.rejected > KAFKA_REJECTED_PRODUCERS_MAX
     }

@@ -53,8 +53,8 @@ pub(super) async fn append(
             continue;
         }
         let topic = names::topic(caller, &image, Action::Produce, &data.name);
-        // Decode the headers first: batches that are rejected before verification must be tracked
-        // too.
+        // Decode the headers first, so that the producer's pipeline also tracks batches that are
+        // rejected before they are verified.
         let header = |part: &PartitionProduceData| BatchHeader::decode(part.records.as_ref()?).ok();
         let headers: Vec<_> = data.partition_data.iter().map(header).collect();
         let mut parts = Vec::with_capacity(headers.len());

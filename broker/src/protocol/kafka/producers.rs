@@ -52,7 +52,8 @@ pub(super) async fn describe(
     }
 }
 
-/// Any replica responds, as in Kafka. For a proxied client, the leader does.
+/// Returns the producers known to the local replica, even if it is a follower, as in Kafka. For a
+/// proxied client, returns those known to the leader.
 async fn producers(caller: &Caller, key: PartitionKey) -> Result<Vec<ActiveProducer>, Failure> {
     let broker = &caller.broker;
     let leader = broker.image().partition(key).and_then(|it| it.leader);

@@ -74,7 +74,7 @@ fn quorum_partition(caller: &Caller, image: &Image, view: &QuorumView) -> Partit
             ..Default::default()
         };
     };
-    // A single broker has no log index, only revisions.
+    // A single broker has no quorum log, so report the metadata revision instead of a log index.
     let high_watermark = match caller.broker.quorum().applied {
         0 => image.revision().0,
         applied => applied,
@@ -84,8 +84,8 @@ fn quorum_partition(caller: &Caller, image: &Image, view: &QuorumView) -> Partit
         let voter = view.voters.get(&id);
         let lag = voter.and_then(|voter| voter.lag);
         let contact_ms = voter.and_then(|voter| Some(wall_ms - voter.last_contact_ms?));
-        // Kafka reports no directory id for the voters of a static quorum, and Kafka tools cannot
-        // change these voters.
+        // Report a directory id only for observers. That is how Kafka reports a static quorum,
+        // whose voters Kafka's tools cannot change either.
         let directory = image.broker(id).filter(|_| voter.is_none());
         ReplicaState {
             replica_id: id.0 as i32,

@@ -102,7 +102,8 @@ fn parse_move(
         partition: key,
         replicas,
     };
-    // An invalid assignment is reported first.
+    // Only report the replication factor change for an otherwise valid assignment, so that an
+    // invalid one gets its own error.
     if !may_resize
         && ![0, current].contains(&requested)
         && image.check_reassignment(&replica_move).is_ok()

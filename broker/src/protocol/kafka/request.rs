@@ -16,7 +16,8 @@ pub(super) async fn dispatch(
     request: Request,
 ) -> HeldResponse {
     if changes_metadata(&request) {
-        // Kafka's controller handles these, so they see every earlier change, whichever broker made it.
+        // In Kafka the controller handles these requests, so they see every earlier change,
+        // whichever broker made it. Catch up with the quorum to give the same guarantee.
         caller.broker.catch_up().await;
     }
     let response = match request {

@@ -38,7 +38,8 @@ pub(super) fn apply(
     let mut config = topic.map(|it| it.config.clone()).unwrap_or_default();
     for &(name, operation) in changes {
         match operation {
-            // Tools write back what they have read, and a native value may be outside Kafka's range.
+            // Skip an unchanged value without validating it. Tools write back what they have read,
+            // and a value set through the gRPC API may be outside Kafka's range.
             Operation::Set(value) if override_value(&config, name).as_deref() == Some(value) => {}
             Operation::Set(value) => config.set_kafka(name, value)?,
             Operation::Delete => config.delete_kafka(name),

@@ -45,7 +45,7 @@ impl MemoryLimit {
 
 fn machine_bytes(root: &Path) -> io::Result<u64> {
     let text = match fs::read_to_string(root.join("proc/meminfo")) {
-        // `/proc` is not mounted in a bare root directory.
+        // `/proc` may not be mounted, for example in a minimal chroot.
         Err(error) if error.kind() == ErrorKind::NotFound => {
             let kernel = rustix::system::sysinfo();
             return Ok(kernel.totalram * u64::from(kernel.mem_unit));
@@ -84,8 +84,9 @@ fn limit_files(root: &Path) -> Vec<PathBuf> {
         let Some(group) = groups.lines().find_map(|line| own_group(line, &mount)) else {
             continue;
         };
-        // Without a cgroup namespace, the group's path starts with the mounted group. With one it
-        // may start with "/..", and the mount point is then the nearest visible group.
+        // Without a cgroup namespace, the process's cgroup path starts with the path of the mounted
+        // cgroup. Inside a namespace the path may start with "/..", which is outside the mount. The
+        // mount point is then the nearest visible cgroup.
         let relative = Path::new(group)
             .strip_prefix(&mount.group)
             .unwrap_or(Path::new(""));

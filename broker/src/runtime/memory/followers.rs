@@ -1,7 +1,8 @@
 //! Memory for the fetch responses that followers receive.
 //!
-//! No other work uses this share, and a shard releases a reservation in its next step without waiting for any broker. So a
-//! follower that waits for memory cannot be part of a deadlock.
+//! A follower that waits for this memory cannot be part of a deadlock: no other work uses the
+//! share, and a shard releases each reservation in its next step, without waiting for another
+//! broker.
 
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;

@@ -18,7 +18,8 @@ impl GroupMemory {
         }
     }
 
-    /// Stored groups may exceed it.
+    /// Returns the memory limit. Usage can exceed it, because groups that are already stored are
+    /// always loaded.
     pub fn limit_bytes(&self) -> usize {
         self.limit_bytes
     }
@@ -28,7 +29,7 @@ impl GroupMemory {
         self.used_bytes.load(Ordering::Relaxed)
     }
 
-    /// Starts to count one more coordinator.
+    /// Returns a handle through which one more coordinator reports its memory usage.
     pub fn account(&self) -> GroupAccount {
         GroupAccount {
             memory: self.clone(),

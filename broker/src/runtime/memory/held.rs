@@ -7,18 +7,20 @@ use parking_lot::Mutex;
 
 use super::ResponseMemory;
 
-/// The reservations of the messages that make up a response's next bytes.
+/// The memory reservations of the messages that a response stream is about to send.
 ///
-/// A transport may accept a whole message and request the next, however little its peer reads. The
-/// bytes themselves therefore hold the memory, until the last of them is sent or dropped.
+/// A transport may accept a whole message and request the next one even if the peer has read
+/// nothing. The reservation is therefore attached to the bytes themselves, and is released when the
+/// last of them is sent or dropped.
 #[derive(Clone, Default)]
 pub struct HeldMemory(Arc<Mutex<Messages>>);
 
 #[derive(Default)]
 struct Messages {
     memory: Vec<Arc<ResponseMemory>>,
-    /// Whether any of their bytes were passed to the transport. If so, all have been by the time
-    /// the next message arrives.
+    /// Whether the transport has taken any bytes of these messages. If so, it takes all of them
+    /// before the next message is added, so the reservations can be cleared from this list at that
+    /// point.
     is_sent: bool,
 }
 

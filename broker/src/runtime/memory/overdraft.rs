@@ -1,7 +1,8 @@
 //! The overdraft slot, which lets one response at a time exceed the response budget.
 //!
-//! The slot is released when the response has been sent, which depends on its reader. A reader that
-//! stalls while another waits for the slot is disconnected, which frees all its memory.
+//! The slot is released when the response has been sent, which depends on how fast its client
+//! reads. A client that stalls while another waits for the slot is disconnected, which frees all
+//! memory held for it.
 
 use std::sync::Arc;
 

@@ -7,8 +7,8 @@ use super::share::Share;
 use crate::runtime::limits::{COLD_BUDGET_DIVISOR, FETCH_STARVED_BYTES};
 use crate::runtime::net::CloseHandle;
 
-/// The memory budget for responses. Tier reads are confined to their own part, so the rest stays
-/// available while they wait for the store.
+/// The memory budget for responses. Tier reads use a separate part (`cold`), so that the rest
+/// (`hot`) stays available while they wait for the object store.
 pub struct ResponseBudget {
     hot: Share,
     cold: Share,
@@ -54,8 +54,9 @@ impl ResponseBudget {
         (bytes, memory)
     }
 
-    /// Exchanges `bytes` of a reservation for memory from the tier's part, and returns the allowed
-    /// size. A fetch that waits for the tier thus holds nothing that others could use.
+    /// Exchanges `bytes` of a reservation for memory from the part for tier reads, and returns the
+    /// allowed size. A fetch that waits for the tier therefore holds no memory that local reads
+    /// could use.
     pub fn exchange_for_cold(&self, held: &mut ResponseMemory, bytes: usize) -> usize {
         release(&mut held.hot, bytes);
         let (bytes, cold) = reserve_or_minimum(&self.cold, bytes);

@@ -25,11 +25,12 @@ pub const UPLOAD_BYTES: u64 = 16 * MIB;
 /// batches would wait for each other.
 pub const IN_FLIGHT_BYTES_MIN: u64 = 16 * MIB;
 
-/// The request memory divided by this is kept for the cluster's internal requests: half for
-/// replication, half for forwarded requests.
+/// The fraction of the request memory, as a divisor, that is reserved for requests between brokers.
+/// Half of it is for replication, and half for forwarded requests.
 const PEERS_DIVISOR: u64 = 4;
 
-/// Percentage of the memory left after all minimums that produce and fetch each get.
+/// Percentage of the memory above the minimums that goes to produce. Fetch gets the same
+/// percentage.
 const SHARE_PERCENT: u64 = 30;
 
 /// The minimum for consumer groups, about 1,000 small ones. Part of [`BASELINE_BYTES`].
@@ -38,7 +39,8 @@ const GROUPS_BYTES_MIN: u64 = 4 * MIB;
 /// The groups' percentage of the memory above the minimums.
 const GROUPS_PERCENT: u64 = 15;
 
-/// The minimum for followers: a window and an ordinary response for each of two leaders. Part of [`BASELINE_BYTES`].
+/// The minimum for this broker's followers: enough to fetch from two leaders, with an HTTP/2
+/// receive window and an ordinary response for each. Part of [`BASELINE_BYTES`].
 const FOLLOWERS_BYTES_MIN: u64 = 4 * MIB;
 
 /// The followers' percentage of the memory above the minimums.
@@ -58,8 +60,8 @@ pub enum LimitSource {
     Setting,
     /// A cgroup, with the path of its limit file.
     Cgroup(PathBuf),
-    /// No limit is set, so half of the machine's memory is used: the broker rarely runs alone, and
-    /// the page cache serves its reads.
+    /// No limit is set, so half of the machine's memory is used. The other half is left for other
+    /// processes and for the page cache, which serves the broker's reads.
     HalfOfMachine,
 }
 
@@ -198,17 +200,20 @@ impl MemorySplit {
         })
     }
 
-    /// Returns the maximum size of a Kafka produce request. A request that exceeds the produce
-    /// share takes all of it, and displaces page cache for the rest.
+    /// Returns the maximum size of a Kafka produce request. This may exceed the produce share: such
+    /// a request reserves the whole share, and its remaining bytes use memory that is otherwise
+    /// left to the page cache.
     pub fn kafka_produce_bytes_max(&self) -> usize {
-        // Followers and groups rarely fill their shares, and the page cache uses the rest.
+        // Followers and groups rarely fill their shares, so their memory above the minimum also
+        // counts as page cache.
         let spare =
             self.followers_bytes - FOLLOWERS_BYTES_MIN + self.groups_bytes - GROUPS_BYTES_MIN;
         let available = self.produce_bytes + self.unassigned_bytes + spare;
         available.clamp(KAFKA_PRODUCE_BYTES_MIN, KAFKA_PRODUCE_BYTES_MAX) as usize
     }
 
-    /// Half of the followers' share. Their connections divide it into HTTP/2 receive windows.
+    /// Returns the memory for the HTTP/2 receive windows of all replication connections, which is
+    /// half of the followers' share.
     pub fn follower_windows_bytes(&self) -> u64 {
         self.followers_bytes / 2
     }

@@ -6,7 +6,8 @@ use prometheus_client::metrics::gauge::Gauge;
 
 use super::Registrar;
 
-/// Every broker reports the whole cluster, so queries take the maximum and not the sum.
+/// Metrics about the whole cluster. Every broker reports them, so a query must aggregate them with
+/// the maximum, not the sum.
 #[derive(Clone, Debug)]
 pub struct ClusterMetrics {
     brokers: Gauge,

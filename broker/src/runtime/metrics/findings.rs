@@ -43,7 +43,8 @@ impl FindingMetrics {
                     Severity::Critical => "critical",
                 },
             };
-            // A downgraded finding must not fire the alerts of its reason's severity.
+            // Skip findings whose severity was lowered below their reason's default, because they
+            // must not fire the alerts for that default severity.
             let matching = findings
                 .iter()
                 .filter(|it| it.reason == reason && it.severity >= reason.severity());

@@ -44,8 +44,8 @@ impl Collector for ProcessCollector {
 
 fn cpu_seconds() -> Option<f64> {
     let stat = fs::read_to_string("/proc/self/stat").ok()?;
-    // Count fields after the program name, which may contain spaces and parentheses. The state is
-    // field 0 from there; utime and stime are 11 and 12.
+    // Count fields from the end of the program name, because the name may contain spaces and
+    // parentheses. Counting from 0 there, utime and stime are fields 11 and 12.
     let (_, rest) = stat.rsplit_once(')')?;
     let mut fields = rest.split_whitespace().skip(11);
     let ticks = fields.next()?.parse::<u64>().ok()? + fields.next()?.parse::<u64>().ok()?;

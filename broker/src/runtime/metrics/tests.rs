@@ -39,7 +39,7 @@ fn samples(text: &str) -> BTreeMap<String, f64> {
         assert_eq!(
             samples.insert(sample.to_owned(), value),
             None,
-            "{sample} is there twice"
+            "duplicate sample {sample}"
         );
     }
     samples

@@ -58,8 +58,8 @@ impl PartitionHandle {
         self.inspect(Replica::tier_view).await
     }
 
-    /// Returns the state that accompanies a sealed segment's batches, or `None` once the partition
-    /// is closed.
+    /// Returns the epochs, append times and producer state that accompany a sealed segment's
+    /// batches, or `None` once the partition is closed.
     pub async fn segment_context(
         &self,
         base: Offset,

@@ -59,7 +59,7 @@ pub enum Message {
     Input(PartitionKey, Input),
     /// Run a closure on a replica. Ignored if the replica is not open.
     Inspect(PartitionKey, Box<dyn FnOnce(&Replica) + Send>),
-    /// Report the state of followers and of the syncer.
+    /// Report the lag of followers and the age of the running sync round.
     Health(oneshot::Sender<ShardHealth>),
     /// The syncer has completed a round.
     RoundDone(RoundResult),
@@ -80,8 +80,8 @@ pub struct ShardHealth {
     pub syncing_for: Duration,
 }
 
-/// The permit for one replication response, shared by the partitions that it covers.
-/// Holds a slot of that leader's stream and bytes of the followers' share.
+/// The permits for one replication response, shared by the partitions that it covers. One is a slot
+/// in the stream from that leader, and the other is bytes of the followers' memory share.
 pub type ReplicationMemory = Arc<[OwnedSemaphorePermit; 2]>;
 
 /// The range of a partition that is in the tier.
@@ -120,8 +120,8 @@ pub struct OpenRequest {
     pub done: oneshot::Sender<Result<RecoveryReport, LogError>>,
 }
 
-/// The sender to a shard. It is bounded by the senders' memory, because every request holds a
-/// reservation.
+/// The sender to a shard. The channel is unbounded, but every request holds a memory reservation,
+/// which limits how much can be queued.
 #[derive(Clone)]
 pub struct ShardMailbox(pub(super) mpsc::Sender<Message>);
 

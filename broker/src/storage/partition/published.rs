@@ -24,9 +24,10 @@ pub struct PublishedState {
     pub leader_epoch: Option<LeaderEpoch>,
     /// The epoch of the replica's role, as leader or follower.
     pub role_epoch: LeaderEpoch,
-    /// For a follower, how its log compares with the leader's in that epoch.
+    /// For a follower, how its log compares with the leader's in `role_epoch`.
     pub log_match: LogMatch,
-    /// Set while the replica leads with a log that may be a stale copy.
+    /// Set while the replica leads but no other replica has confirmed its log, which may be a stale
+    /// copy.
     pub unverified: Option<UnverifiedLeader>,
     /// Bytes on disk.
     pub size_bytes: u64,
@@ -75,7 +76,8 @@ impl Publisher {
         while self.is_opening() {
             let waiter = Arc::new(Waiter::default());
             self.watch(&waiter, 0);
-            // Check again: a publication before the registration wakes no waiter.
+            // Check again, because a state published just before the registration would not wake
+            // the waiter.
             if self.is_opening() {
                 waiter.updated().await;
             }

@@ -119,8 +119,8 @@ impl PartitionRef {
     }
 
     /// Returns the largest epoch at or below `requested` and its end offset, for a reader that
-    /// checks whether its position was truncated. `None` for a future epoch. Readers may also hold
-    /// epochs in which the log has no records.
+    /// checks whether its position was truncated. Returns `None` for a future epoch. `requested`
+    /// may be an epoch in which no records were written.
     pub fn epoch_end(
         &self,
         requested: LeaderEpoch,
@@ -202,8 +202,9 @@ impl PartitionRef {
         Ok((slice, bounds))
     }
 
-    /// Non-blocking read. Returns `None` if it would wait for the disk; use [`PartitionRef::read`]
-    /// then. Reuses what another reader has just read.
+    /// Reads without blocking. Returns `None` if the read would wait for the disk; use
+    /// [`PartitionRef::read`] then. Batches that another reader has just read are served from
+    /// `tails`.
     pub fn read_now(
         &self,
         from: Offset,
@@ -217,7 +218,7 @@ impl PartitionRef {
                 bytes: bytes::Bytes::new(),
                 next_offset: from,
             },
-            // The records may be cached, but have been deleted since.
+            // The records have been deleted, but may still be in the cache, so skip it.
             false if from < bounds.log_start => return None,
             false => {
                 let (view, limit) = (&published.view, bounds.high_watermark);

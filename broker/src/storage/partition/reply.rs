@@ -3,8 +3,8 @@
 use headwater_core::replica::{Outcome, Rejection};
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 
-/// The reply channel of a request, which holds its memory until the outcome is sent. If dropped
-/// unsent, it reports an unknown outcome.
+/// The reply channel of a request. It holds the request's memory reservation until the outcome is
+/// sent. If it is dropped before that, it reports an unknown outcome.
 pub struct ReplyTo {
     route: Option<ReplyRoute>,
     _memory: Option<OwnedSemaphorePermit>,

@@ -8,9 +8,9 @@ use headwater_record::{LeaderEpoch, Offset};
 pub struct Round {
     /// Logs to sync.
     pub syncs: Vec<SyncJob>,
-    /// Epochs files to replace.
+    /// Jobs that replace a partition's leader epochs file.
     pub epochs: Vec<EpochJob>,
-    /// Log starts to record.
+    /// Jobs that persist a partition's log start offset.
     pub starts: Vec<StartJob>,
 }
 
@@ -31,9 +31,9 @@ impl Round {
 pub struct RoundResult {
     /// Partitions with their synced end offsets.
     pub synced: Vec<(PartitionKey, Offset)>,
-    /// Partitions whose epochs file now contains the epoch.
+    /// Partitions, each with the leader epoch that is now durable in its epochs file.
     pub epochs: Vec<(PartitionKey, LeaderEpoch)>,
-    /// Partitions whose log start is now recorded.
+    /// Partitions, each with the log start offset that is now durable.
     pub starts: Vec<(PartitionKey, Offset)>,
     /// Epoch and start jobs that failed on a full disk. They are retried first in the next round.
     pub deferred: Round,

@@ -84,9 +84,9 @@ struct Shard {
     slots: HashMap<PartitionKey, Slot>,
     replies: HashMap<Ticket, ReplyTo>,
     next_ticket: u64,
-    /// Partitions with a non-empty inbox.
+    /// Partitions whose replica has pending input and must be stepped.
     touched: Vec<PartitionKey>,
-    /// The epoch and start jobs for the next round.
+    /// The leader epoch and log start jobs collected for the next sync round.
     round: Round,
     round_running: bool,
     round_started: Instant,
@@ -94,7 +94,8 @@ struct Shard {
     unsynced: Vec<PartitionKey>,
     /// Partitions with segments to unlink.
     reclaim: Vec<PartitionKey>,
-    /// Held until the replicas have been stepped.
+    /// Memory reservations of the replication responses received in this iteration. They are held
+    /// until the replicas have been stepped and have appended the batches.
     replication_permits: Vec<ReplicationMemory>,
     /// Partitions whose log must be truncated.
     truncations: Vec<PartitionKey>,
@@ -128,7 +129,8 @@ impl Shard {
             }
             self.tick();
             self.step_replicas();
-            // Clear it even if no replica was stepped: a leader's stream waits for this memory.
+            // Release the reservations even if no replica was stepped, because the replication
+            // stream from a leader may be waiting for this memory.
             self.replication_permits.clear();
             self.truncate_logs();
             self.notify_closed();
@@ -315,8 +317,8 @@ impl Shard {
         }));
     }
 
-    /// Sends all pending work to the syncer, unless a round is running; then it forms the next
-    /// group.
+    /// Sends all pending work to the syncer as one round. If a round is already running, does
+    /// nothing, and the work accumulates for the next group commit.
     fn start_round(&mut self) {
         // After a storage failure, a round would never complete.
         if self.round_running || self.env.storage.has_failed() {
@@ -353,8 +355,8 @@ impl Shard {
         }
     }
 
-    /// Requeues the jobs that failed on a full disk, ahead of newer ones. A stopping shard does not
-    /// wait for them.
+    /// Requeues the jobs that failed on a full disk, ahead of newer ones. A stopping shard drops
+    /// them instead, and aborts the storage if requests are still waiting for a reply.
     fn defer(&mut self, mut round: Round, is_stopping: bool) {
         round.retain(|key| self.slots.contains_key(key));
         if !is_stopping {

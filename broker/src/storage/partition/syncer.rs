@@ -1,9 +1,11 @@
-//! The thread that waits for the disk, so that replica steps do not have to.
+//! The thread that performs a shard's syncs, so that replica steps never wait for the disk.
 //!
 //! One round syncs everything that was unsynced in the shard's partitions when it started: this is
-//! the group commit. A round's sync marks are written after it and are synced with the next round,
-//! or alone if none follows. Small appends are synced together in the journal with one call; their
-//! marks and segments wait for a checkpoint, which runs on its own thread.
+//! the group commit. A round's sync marks are written after the round. They are synced with the
+//! next round, or on their own if none follows.
+//!
+//! Small appends are written to the journal and synced there with a single call. Their segments and
+//! sync marks are synced later by a checkpoint, which runs on its own thread.
 //!
 //! A full disk is not a failure: the affected writes are retried.
 
@@ -83,8 +85,8 @@ struct Syncer {
     shard: ShardMailbox,
     /// Start time of the last journal checkpoint.
     last_checkpoint: Instant,
-    /// Whether the previous round synced segment files. No journal covers them, so their marks must
-    /// be synced.
+    /// Whether the previous round synced segment files directly. The journal has no record of those
+    /// syncs, so the next round must sync their sync marks.
     marks_are_due: bool,
 }
 
@@ -125,8 +127,8 @@ impl Syncer {
             starts: self.run_until_full(&mut round.starts, StartJob::run)?,
         };
         self.sync_all(&round.syncs)?;
-        // After the first failure, nothing in this data directory is confirmed, even if its own
-        // sync succeeded.
+        // Once any write or sync in this data directory has failed, report nothing as durable, even
+        // if this round's own syncs succeeded.
         if self.env.storage.has_failed() {
             return Ok(());
         }
@@ -262,8 +264,9 @@ fn run_all(jobs: &[&SyncJob]) -> Result<(), LogError> {
     jobs.iter().try_for_each(|job| job.run())
 }
 
-/// Runs a checkpoint. A few segments are synced sequentially: nothing waits for them, and the disk
-/// can interleave the journal syncs that producers do wait for.
+/// Runs a journal checkpoint. It uses several threads only if there are many segments. No request
+/// waits for a checkpoint, and sequential syncs leave the disk free for the journal syncs that
+/// producers do wait for.
 fn run_checkpoint(env: &ShardEnv, checkpoint: Checkpoint) -> Result<(), LogError> {
     let parts = checkpoint
         .segments()

@@ -8,7 +8,8 @@ use std::sync::{Arc, Weak};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-/// Dropped waiters are purged when a list reaches this length, and each time it has doubled since.
+/// Waiters that have been dropped are removed from a list when it reaches this length, and again
+/// whenever it has doubled since the last purge.
 const WAITERS_BEFORE_PURGE: usize = 64;
 
 /// Waits for several partitions, each identified by a token of the caller's choice.

@@ -63,7 +63,8 @@ struct State {
     partitions: HashMap<PartitionKey, FetchState>,
     /// Partitions whose latest fetch has not been sent.
     unsent: VecDeque<PartitionKey>,
-    /// The response times of partitions that have made no new request since.
+    /// The time of the leader's last response, for each partition whose replica has not made a new
+    /// request since.
     responded_at: HashMap<PartitionKey, Instant>,
 }
 
@@ -144,8 +145,8 @@ impl FetchQueue {
         is_followed
     }
 
-    /// Resends the fetches that got a response at least `after` ago and are unchanged: their
-    /// replica could not append the records.
+    /// Resends each fetch that got a response at least `after` ago and has not changed since. An
+    /// unchanged fetch means that the replica could not append the records.
     pub(crate) fn refetch(&self, after: Duration) {
         let mut state = self.state.lock();
         let state = &mut *state;

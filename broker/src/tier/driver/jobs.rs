@@ -57,8 +57,8 @@ impl Driver {
                         Err(error) => Err(error),
                         Ok(()) => {
                             let _permit = permits.acquire().await;
-                            // A tier on the same disk frees no space, and its copy temporarily
-                            // needs more.
+                            // If the tier is on the same disk as the log, the upload is a second
+                            // copy of the segment on that disk. Reserve space for it first.
                             match tier.shares_disk.then(|| storage.reserve(bytes)) {
                                 Some(None) => Err(unavailable(
                                     &tier.url,

@@ -60,7 +60,8 @@ impl Driver {
     }
 
     /// Checks for holds and for a new owner, even if there is nothing to delete. Operators need to
-    /// see them, and infrequent checks could miss owner numbers that have since been deleted.
+    /// see both in the status. Also, a new owner is detected by its numbered owner object, and old
+    /// owner objects are eventually deleted, so infrequent checks could miss one.
     fn check_holds_and_owner(&mut self, now_ms: u64) {
         if self.checking_holds || now_ms < self.check_holds_at_ms {
             return;
@@ -126,8 +127,9 @@ impl Driver {
         async move { tier.take_over(owner).await }
     }
 
-    /// Probes and takes ownership of a store that is unverified or in doubt. Also checks whether a
-    /// failing store that gets no other requests has recovered.
+    /// Probes the store and takes ownership of the objects, if that has not succeeded yet or the
+    /// store has since returned a permanent error. Otherwise, if a kind of request is failing and
+    /// none has been sent recently, sends a test request to detect recovery.
     fn probe(&mut self) {
         let now = self.parts.clock.now();
         if self.probing || now.monotonic_ms < self.probe_at_ms {

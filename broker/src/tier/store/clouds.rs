@@ -12,8 +12,9 @@ use opendal::{Operator, services};
 use super::credentials::Credentials;
 use super::url::StoreUrl;
 
-/// Builds an opendal operator without layers. Errors that concern the store itself, and not an
-/// object, have a [`headwater_tier::store::StoreFault`] as their source.
+/// Builds an opendal operator without timeout and retry layers. An error about the store as a
+/// whole, such as a missing bucket or denied access, has a [`headwater_tier::store::StoreFault`] as
+/// its source. An error about a single object does not.
 pub(super) fn operator(
     url: &StoreUrl,
     credentials: Option<&Credentials>,
@@ -96,7 +97,8 @@ pub(super) fn proxy(url: &StoreUrl) -> Option<String> {
     Some(proxy.uri().to_string())
 }
 
-/// Returns the store's endpoint, or a representative host of the same service.
+/// Returns the store's endpoint. If none is configured, returns a typical URL of that cloud
+/// service, which is enough to determine the scheme and the proxy.
 fn address(url: &StoreUrl) -> &str {
     match url {
         StoreUrl::Fs { .. } | StoreUrl::Memory => "",

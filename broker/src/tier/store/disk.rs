@@ -15,7 +15,8 @@ pub(super) fn open(dir: &Path) -> Result<FsStore, StoreError> {
     let disk = OsDisk::open_shared(dir).map_err(|error| {
         let mut store_error =
             StoreError::from_io("open the directory", &dir.to_string_lossy(), &error);
-        // These kinds describe a single object, but here the whole store is unusable.
+        // `NotFound` and `Exists` would be read as the state of a single object, but here they mean
+        // that the whole store is unusable.
         if matches!(
             store_error.kind,
             StoreErrorKind::NotFound | StoreErrorKind::Exists

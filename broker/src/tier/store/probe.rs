@@ -56,7 +56,8 @@ async fn check(
         ));
     }
     store.list(key, None, 1).await?;
-    // The fence is usually absent, and is checked before each commit.
+    // Check that a missing object is reported as not found. Every commit relies on that, because it
+    // first reads the fence object, which usually does not exist.
     match store.read(&keys::fence(cluster), 0..1).await {
         Err(error) if error.kind == StoreErrorKind::NotFound => Ok(()),
         Err(mut error) if error.kind == StoreErrorKind::Denied => {

@@ -1,6 +1,6 @@
-//! A store that is opened as soon as possible, and reopened when its credentials change. While it
-//! cannot be opened, for example before a Kubernetes Secret exists or a file system is mounted,
-//! every call returns the reason and the rest of the broker is unaffected.
+//! A store wrapper that opens the store on first use, and reopens it when its credentials change.
+//! While the store cannot be opened, for example before a Kubernetes Secret exists or a file system
+//! is mounted, every call fails with the reason and the rest of the broker is unaffected.
 
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -77,7 +77,7 @@ impl ReloadingStore {
                     StoreErrorKind::Unavailable,
                     "open",
                     "",
-                    "it is not open yet",
+                    "the store is not open yet",
                 ),
                 checked_at: Instant::now(),
                 was_denied: false,
@@ -122,12 +122,14 @@ impl Opener {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns whether a check for changes is due. Returns true to only one caller.
+    /// Returns whether it is time to check the credentials or to retry opening the store. Resets
+    /// the timer, so that only one of several concurrent callers gets `true`.
     fn is_due(&self, is_open: bool) -> bool {
         let mut state = self.state();
         let is_interval_over = self.options.credentials_interval <= state.checked_at.elapsed();
         let due = match &self.credentials_dir {
-            // Checking files is cheap, and they may have just changed.
+            // Reading the credential files is cheap, so check right after a denied request: they
+            // may have just been rotated.
             Some(_) => is_interval_over || state.was_denied,
             None => is_interval_over && (state.was_denied || !is_open),
         };
@@ -139,7 +141,8 @@ impl Opener {
     }
 
     /// Opens the store, unless it is already open with the current credentials. If the files are
-    /// read in the middle of an update, the next check picks up the rest.
+    /// read in the middle of an update, the next check sees the complete update and reopens the
+    /// store.
     fn open(&self, is_open: bool) -> Option<Arc<dyn Store>> {
         let denied = |error: anyhow::Error| self.open_error(StoreErrorKind::Denied, &error);
         let credentials = self

@@ -71,7 +71,7 @@ async fn the_default_location_is_inside_the_data_directory() {
     assert_eq!(
         store.list("", None, 10).await.unwrap().len(),
         1,
-        "no probe is left"
+        "the probe deleted its object"
     );
 }
 

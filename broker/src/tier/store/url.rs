@@ -92,7 +92,8 @@ struct UrlParts {
 
 impl UrlParts {
     fn parse(redacted_url: &str, scheme: &str, text: &str) -> anyhow::Result<UrlParts> {
-        // Checked on the text, because a secret key with a slash does not parse as a password.
+        // Check the raw text, because the URL parser does not recognize a secret key that contains
+        // a slash as a password.
         let location = text.split_once('?').map_or(text, |(location, _)| location);
         ensure!(
             !location.contains('@') && location.matches(':').count() == 1,
@@ -407,7 +408,7 @@ mod tests {
         assert_rejected(&format!("{longest}p"), "at most 256 letters");
         assert_rejected("s3://b/?region=", "region=...");
         assert_rejected("s3://b/?region=%ff", "region=...");
-        assert_rejected("s3://b/?region=%zz", "more than letters");
+        assert_rejected("s3://b/?region=%zz", "may only contain letters");
         assert_rejected("s3://b/?region=a#b", "fragment");
         assert_rejected("s3://b/?region=a&region=b", "given twice");
         assert_rejected("s3://b/?endpoint=host:9000", "write http://HOST:PORT");

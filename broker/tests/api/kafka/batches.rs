@@ -80,7 +80,8 @@ fn malformed() -> Vec<(String, RawBatch, i16)> {
             raw.clone().zstd(),
             UNKNOWN_SERVER_ERROR,
         );
-        // Kafka stores this one, and its consumers then see repeated or missing offsets.
+        // Kafka accepts this uncompressed batch, and its consumers then see repeated or missing
+        // offsets. Headwater rejects it.
         add("offset deltas", raw, INVALID_RECORD);
     }
     for codec in [GZIP, SNAPPY, LZ4, ZSTD, 5, 6, 7] {
@@ -221,7 +222,8 @@ async fn highly_compressible_batches_are_accepted_and_found_by_time() {
     for codec in CODECS {
         let topic = codec.to_string();
         harness.create(&topic, 1).await;
-        // Validated by streaming, on a blocking thread, and on the runtime, respectively.
+        // The largest batch is validated by streaming, the middle one on a blocking thread, and the
+        // smallest on the runtime.
         let sent = [18 << 20, 1 << 20, 1 << 10].map(|bytes| zeros(codec, bytes).bytes().clone());
         assert_eq!(
             produce(&mut kafka, &topic, &sent).await,

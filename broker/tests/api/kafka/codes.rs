@@ -22,7 +22,8 @@ const INVALID_PARTITIONS: i16 = 37;
 const INVALID_REPLICATION_FACTOR: i16 = 38;
 const GROUP_ID_NOT_FOUND: i16 = 69;
 
-/// Applications rely on this code to detect that another instance has added the partitions first.
+/// Applications rely on `INVALID_PARTITIONS` to detect that another instance has already added the
+/// partitions.
 #[tokio::test]
 async fn a_partition_count_that_adds_nothing_is_invalid_partitions() {
     let (mut harness, mut kafka) = start(&[]).await;
@@ -122,7 +123,8 @@ pub(super) fn join(group: &GroupId) -> JoinGroupRequest {
         .with_protocols(vec![protocol])
 }
 
-/// Java's consumer throws on any code that is not a coordinator error.
+/// The error must be a coordinator error, because the Java consumer throws an exception on any
+/// other code.
 #[tokio::test]
 async fn a_member_waiting_on_a_stopping_broker_is_sent_to_find_another_coordinator() {
     let (harness, mut first) = start(&[("groups.first_rebalance_delay", "0s")]).await;

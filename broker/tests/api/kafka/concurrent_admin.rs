@@ -1,4 +1,4 @@
-//! Admin calls do not fail each other, whichever of three brokers they reach.
+//! Concurrent admin calls do not make each other fail, whichever of three brokers they reach.
 
 use futures::future::join_all;
 use headwater_proto::v1;

@@ -1,5 +1,5 @@
-//! Consumers validate their positions by leader epoch. An undefined result makes them reset and
-//! skip records.
+//! Consumers validate their positions with `OffsetForLeaderEpoch`. An undefined result makes them
+//! reset their position and skip records.
 
 use kafka_protocol::messages::OffsetForLeaderEpochRequest;
 use kafka_protocol::messages::offset_for_leader_epoch_request::{

@@ -18,7 +18,7 @@ async fn response_to(harness: &crate::Harness, bytes: &[u8]) -> Vec<u8> {
     let mut client = Client::connect(harness).await;
     client.stream.write_all(bytes).await.unwrap();
     let mut response = Vec::new();
-    // Closing with unread bytes resets the connection.
+    // Ignore the read error: the connection is reset if the broker closes it with unread bytes.
     drop(client.stream.read_to_end(&mut response).await);
     response
 }
@@ -51,7 +51,8 @@ async fn a_malformed_request_closes_only_its_connection() {
 async fn a_newer_client_learns_the_supported_versions() {
     const UNSUPPORTED_VERSION: i16 = 35;
     let (_harness, mut kafka) = start(&[]).await;
-    // Kafka's newest client starts with this request. The response uses version 0.
+    // Kafka's newest client starts with this `ApiVersions` request, whose version the broker does
+    // not support. The response uses version 0.
     let frame = [0, 0, 0, 14, 0, 18, 0, 5, 0, 0, 0, 1, 0xff, 0xff, 0, 1, 1, 0];
     kafka.stream.write_all(&frame).await.unwrap();
     let response = kafka.receive::<ApiVersionsRequest>(0, 1).await;

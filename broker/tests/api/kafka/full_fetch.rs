@@ -12,7 +12,7 @@ use crate::{earliest, proxy};
 /// The broker's maximum fetch wait. No test takes this long unless its fetch waits.
 const LONG: Duration = Duration::from_secs(30);
 const SHORT: Duration = Duration::from_millis(300);
-/// Holds one batch of [`fill`], but not two.
+/// A per-partition limit that fits one batch of [`fill`], but not two.
 const PARTITION_BYTES: i32 = 10_000;
 
 async fn fill(kafka: &mut Client, topic: &str, batches: usize) {
@@ -21,8 +21,8 @@ async fn fill(kafka: &mut Client, topic: &str, batches: usize) {
     assert!(stored.iter().all(|(code, _)| *code == 0), "{stored:?}");
 }
 
-/// Whether a fetch waits for its full time, which must be the same on both protocols. The first
-/// topic must have records.
+/// Returns whether a fetch waits until its maximum wait time, and asserts that Kafka and gRPC
+/// behave the same. The first topic must have records.
 async fn waits(harness: &Harness, topics: &[&str], min_bytes: i32, wait: Duration) -> bool {
     let wait_ms = wait.as_millis() as i32;
     let partition = FetchPartition::default().with_partition_max_bytes(PARTITION_BYTES);
@@ -65,15 +65,16 @@ async fn waits(harness: &Harness, topics: &[&str], min_bytes: i32, wait: Duratio
     has_waited
 }
 
-/// `t0` has a backlog, `t1` is empty, and `t2` has one batch.
+/// Checks which fetches wait, given that `t0` has a backlog, `t1` is empty, and `t2` has one batch.
 async fn assert_waits(harness: &Harness) {
-    // As in Kafka, a backlog counts up to the partition's limit.
+    // As in Kafka, a partition's backlog counts toward `min_bytes` up to the partition's size
+    // limit.
     assert!(!waits(harness, &["t0"], 7_000, LONG).await);
     assert!(!waits(harness, &["t0", "t1"], PARTITION_BYTES, LONG).await);
     assert!(!waits(harness, &["t0", "t2"], 15_000, LONG).await);
     assert!(waits(harness, &["t0", "t1"], 15_000, SHORT).await);
     assert!(waits(harness, &["t2"], 7_000, SHORT).await);
-    // Kafka waits here, although nothing can be added.
+    // Kafka would wait here, although the response cannot grow any further.
     assert!(!waits(harness, &["t0"], 20_000, LONG).await);
 }
 

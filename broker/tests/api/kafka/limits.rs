@@ -44,7 +44,8 @@ async fn the_batch_size_limit_counts_the_whole_batch() {
     }
 }
 
-/// Retries as a producer does: on a busy machine, a commit can miss its deadline, or the connection closes. A deadlock fails every attempt.
+/// Sends a produce request and retries as a producer does, because on a busy machine a commit can
+/// miss its deadline or the connection can close. A deadlock would still fail every attempt.
 async fn store(broker: &Harness, request: &ProduceRequest) {
     let stores = async || {
         let mut kafka = Client::connect(broker).await;
@@ -61,7 +62,8 @@ async fn store(broker: &Harness, request: &ProduceRequest) {
         .await;
 }
 
-/// The brokers have the 512 MiB of a default pod, and forward to each other.
+/// Each broker has the 512 MiB memory limit of a default pod, and forwards part of its request to
+/// the other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_of_100_mib_pass_through_two_brokers_at_once() {
     const PARTITIONS: i32 = 100;

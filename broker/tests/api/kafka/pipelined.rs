@@ -1,5 +1,5 @@
-//! Batches that follow one with a retryable error never get the code that makes librdkafka
-//! duplicate records.
+//! A batch that follows one with a retryable error never gets `OUT_OF_ORDER_SEQUENCE_NUMBER`, which
+//! would make librdkafka duplicate records.
 
 use headwater_core::metadata::Command;
 

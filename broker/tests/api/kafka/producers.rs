@@ -81,7 +81,7 @@ async fn producers_with_ids_from_different_brokers_survive_a_recreated_topic() {
     }
 }
 
-/// Kafka stores the second batch, and then rejects the first permanently.
+/// This differs from Kafka, which stores the second batch and then rejects the first permanently.
 #[tokio::test]
 async fn a_batch_does_not_overtake_a_rejected_one_in_a_new_topic() {
     let (mut harness, mut kafka) = start(&[]).await;
@@ -100,7 +100,8 @@ async fn a_batch_does_not_overtake_a_rejected_one_in_a_new_topic() {
     }
 }
 
-/// Kafka accepts the first attempt, although a former leader may have rejected an earlier batch.
+/// This differs from Kafka, which accepts the first attempt even though a former leader may have
+/// rejected an earlier batch of the producer.
 #[tokio::test]
 async fn after_a_leader_change_an_unknown_producer_resumes_with_its_retry() {
     let (mut harness, _) = start(&[]).await;

@@ -119,7 +119,7 @@ async fn values_are_parsed_and_described_with_kafkas_spelling() {
     assert_eq!(create(&mut kafka, "lags", &lags).await.0, INVALID_CONFIG);
 }
 
-/// Kafka accepts both.
+/// Kafka accepts both of these values, but Headwater does not support them.
 #[tokio::test]
 async fn an_unsupported_value_is_rejected_with_its_kafka_key() {
     let (_harness, mut kafka) = start(&[]).await;
@@ -192,8 +192,8 @@ async fn a_native_update_keeps_the_hints_and_replaces_only_masked_fields() {
     ];
     assert_eq!(overridden(&mut kafka, "t").await, expected);
 
-    // The operator resets the settings that its resource does not declare, after which there is no
-    // further drift.
+    // Reset all settings, as the operator does for those that a `Topic` resource does not declare.
+    // The config must then read back as empty, or the operator would see permanent drift.
     update(&mut harness, v1::TopicConfig::default(), &["config"]).await;
     assert_eq!(
         get(&mut harness, "t").await.config,
@@ -283,7 +283,8 @@ async fn an_old_cluster_raises_its_feature_level_for_the_first_value_that_needs_
     }
 }
 
-/// Kafka rejects it. MirrorMaker 2 copies it from a tiered topic, and would stall.
+/// Kafka rejects `remote.storage.enable=true` without tiered storage. Headwater accepts it, because
+/// MirrorMaker 2 copies the setting from a tiered source topic and would stall on a rejection.
 #[tokio::test]
 async fn tiering_without_a_tier_is_accepted_and_not_described() {
     let (_harness, mut kafka) = start(&[]).await;

@@ -124,7 +124,8 @@ async fn a_short_retention_empties_a_topic_and_keeps_its_offsets() {
     assert_eq!(append(&mut kafka, "t", "milk").await, 1);
 }
 
-/// Clients rotate their partition order and rely on this to avoid starving a partition.
+/// Clients rotate the order of partitions between fetches. They rely on the first partition always
+/// getting a batch, so that no partition starves.
 #[tokio::test]
 async fn the_first_partition_of_a_fetch_gets_a_batch_regardless_of_the_limits() {
     let (_harness, mut kafka) = start(&[]).await;

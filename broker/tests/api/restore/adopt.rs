@@ -47,7 +47,8 @@ async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_g
     assert_eq!(report.problems_total, 0);
     let end = report.topics[0].partitions[0].end_offset;
 
-    // A starting broker checks for a fence before it commits its first head.
+    // Restart the old broker, because a starting broker checks for a fence before it commits its
+    // first tier head.
     let mut old = old.restart(&bucket).await;
     for number in 40..60 {
         old.fill("t", 0, number).await;
@@ -116,7 +117,8 @@ async fn an_adopted_cluster_stops_writing_and_its_garbage_is_deleted_after_the_g
     let watch = FenceWatch::default();
     watch.update_members(Members::single_broker());
     let owner = Owner {
-        // Broker ids are not reused: the restored cluster continues after the old one's.
+        // The restored cluster's broker has id 2, because broker ids continue after those of the
+        // old cluster.
         broker: 2,
         epoch: u64::MAX,
         process: Uuid::new_v4(),

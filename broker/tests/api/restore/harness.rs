@@ -238,7 +238,7 @@ impl TestBroker {
         TestBroker::connect(running, dir, bucket, None).await
     }
 
-    /// On a restored directory, with no memory for groups.
+    /// Starts a broker on a restored directory, with a group memory limit of zero.
     pub(crate) async fn start_without_group_memory(dir: PathBuf, bucket: &Bucket) -> TestBroker {
         let running =
             start_with_overrides(&dir, bucket, false, &[], |it| it.memory.groups_bytes = 0);
@@ -370,8 +370,8 @@ impl TestBroker {
         response.producer.unwrap().id
     }
 
-    /// Produces batch `number` as `producer`. Its values match their offsets if batches are
-    /// produced in order.
+    /// Produces the batch with index `number` as `producer`. If batches are produced in order, each
+    /// record's value contains its offset.
     pub(crate) async fn produce_as(
         &mut self,
         producer: i64,

@@ -1,5 +1,5 @@
-//! The old cluster keeps running alongside the restored one. The garbage of its retention and
-//! deleted topics is kept until the hold is released.
+//! The old cluster keeps running alongside the restored one. Objects that its retention and topic
+//! deletions would remove are kept until the hold is released.
 
 use std::time::Duration;
 
@@ -62,8 +62,9 @@ async fn retention_and_topic_deletion_in_the_old_cluster_spare_objects_that_the_
     assert_eq!(report.holds.len(), 1);
     assert_eq!(report.holds[0].cluster_id, cluster);
 
-    // A check from before the hold stays valid for half a minute, which exceeds this test's grace
-    // period. Restart the broker, so that it checks again before it deletes anything.
+    // The broker's last check for holds predates the hold and stays valid for half a minute, which
+    // is longer than this test's grace period. Restart the broker, so that it checks again before
+    // it deletes anything.
     let mut old = old.restart_with_overrides(&bucket, short_gc).await;
     let segment_prefix = |topic: &str| format!("{cluster}/{topic}/0/0000");
     let (kept, gone) = (old.topic_id("kept").await, old.topic_id("gone").await);
@@ -188,7 +189,7 @@ async fn a_second_generation_restore_holds_every_cluster_whose_objects_it_refere
         .unwrap();
     assert!(fourth.adopted);
     let held: Vec<Uuid> = fourth.holds.iter().map(|hold| hold.cluster_id).collect();
-    assert_eq!(held, [second.cluster_id], "its objects are not adopted");
+    assert_eq!(held, [second.cluster_id], "the first cluster's objects are held, not adopted");
     expected.retain(|key| *key != hold(second.new_cluster_id, third.new_cluster_id));
     expected.push(hold(second.cluster_id, fourth.new_cluster_id));
     expected.sort();

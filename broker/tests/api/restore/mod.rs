@@ -1,4 +1,5 @@
-//! Restores a new broker from a bucket alone, alongside complete brokers in this process.
+//! Tests of restoring a new broker from a bucket alone. The old and the new brokers run in this
+//! process.
 
 mod adopt;
 mod groups;

@@ -50,7 +50,7 @@ async fn a_stale_damaged_or_missing_snapshot_restores_the_same_topics_and_record
     old.settle(&["a"]).await;
     let snapshots = || bucket.keys(&format!("{cluster}/metadata/"));
     let early = snapshots().pop().unwrap();
-    // The broker keeps only its newest snapshots.
+    // Save a copy, because the broker keeps only its newest snapshots.
     let early_bytes = std::fs::read(bucket.path(&early)).unwrap();
     old.create("b", 1).await;
     for number in 0..30 {

@@ -92,7 +92,7 @@ async fn one_fetch_reads_many_tiered_partitions_concurrently_however_small_it_is
         let started = Instant::now();
         let request = fetch_from_earliest("t", 0..PARTITIONS, bytes);
         let all = harness.consumer.fetch(request).await.unwrap().into_inner();
-        // Each partition needs at least a footer and a chunk.
+        // Each partition needs at least two slow requests: one for a footer and one for a chunk.
         let took = started.elapsed();
         assert!(took >= 2 * SLOW, "{took:?}: not cold");
         let concurrency = bucket.server.peak_slow_requests();
@@ -126,7 +126,7 @@ async fn readers_of_a_hung_store_do_not_slow_down_produce_and_hot_reads() {
         let bound = 3 * usual + Duration::from_secs(1);
         assert!(took < bound, "{took:?} instead of {usual:?}");
     }
-    assert!(cold.try_join_next().is_none(), "they all wait");
+    assert!(cold.try_join_next().is_none(), "all cold readers are still waiting");
     while let Some(data) = cold.join_next().await {
         let error = data.unwrap().unwrap().error.expect("the store is hung");
         assert_eq!(error.reason, "TIER_UNAVAILABLE", "{error:?}");
@@ -148,8 +148,8 @@ async fn cold_readers_stay_within_their_share_of_the_memory() {
         .server
         .inject(Fault::every_operation(FaultKind::Hang, "GetObject"));
     let mut cold = readers(&harness, 200, PARTITIONS).await;
-    // By now all readers have tried the disk within the common budget, and the gauge has been
-    // updated since.
+    // Wait until every reader has tried the local disk, which uses the shared response budget, and
+    // the gauge has been updated after that.
     tokio::time::sleep(Duration::from_secs(3)).await;
     let share = (FETCH_BYTES / COLD_BUDGET_DIVISOR) as f64;
     let is_within_share = async || (1.0..=share).contains(&harness.metric(HELD).await);
@@ -164,7 +164,7 @@ async fn cold_readers_stay_within_their_share_of_the_memory() {
     let request = fetch_from_earliest("hot", 0..1, REQUESTED_BYTES);
     let hot = harness.consumer.fetch(request).await.unwrap().into_inner();
     assert_eq!(hot.partitions[0].records.len(), 500);
-    assert!(cold.try_join_next().is_none(), "they all wait");
+    assert!(cold.try_join_next().is_none(), "all cold readers are still waiting");
     while let Some(data) = cold.join_next().await {
         let error = data.unwrap().unwrap().error.expect("the store is hung");
         assert_eq!(error.reason, "TIER_UNAVAILABLE", "{error:?}");

@@ -10,8 +10,9 @@ use tokio::net::TcpListener;
 use super::restart::serve;
 use super::*;
 
-/// Starts a server that responds to each request with the text that the closure returns for its
-/// number, counting from zero, until the test ends. Returns its address and request counter.
+/// Starts an HTTP server that runs until the test ends. It calls `response` with each request's
+/// index, counting from zero, and sends the result. Returns the server's address and request
+/// counter.
 async fn mock_http(
     response: impl Fn(usize) -> String + Send + 'static,
 ) -> (String, Arc<AtomicUsize>) {

@@ -76,7 +76,7 @@ async fn denied_large_uploads_are_a_finding_although_small_ones_succeed() {
     let dir = tempfile::tempdir().unwrap();
     let mut harness =
         Harness::start_with_overrides(dir, &borrowed(&settings), shorten_tolerance).await;
-    // As for an account without permission for multipart uploads.
+    // Simulate an account that has no permission for multipart uploads.
     let denied = Fault::every_operation(FaultKind::Denied, "CreateMultipartUpload");
     bucket.server.inject(denied);
     let full = v1::TopicConfig {

@@ -3,7 +3,8 @@
 use super::*;
 use crate::s3_server::{Fault, FaultKind};
 
-/// A topic with two partitions in the bucket and nothing cached.
+/// Starts a broker with a topic of two partitions that are in the bucket, and restarts it so that
+/// nothing is cached.
 async fn cold_topic(bucket: &Bucket) -> Harness {
     let mut harness = bucket.broker().await;
     harness.create_with("t", 2, small_segments()).await.unwrap();
@@ -94,7 +95,7 @@ async fn a_lost_object_loses_its_own_records_and_no_others() {
         assert!(!problems[0].held_locally);
         assert_eq!((summary.problems, summary.partitions), (1, 2));
     }
-    // Each verification has counted it.
+    // Each of the two verifications has counted the missing object once.
     assert_eq!(harness.metric("headwater_tier_problems_total").await, 2.0);
     assert_only_this_is_lost(&mut harness, key, base_of(key)..base_of(next)).await;
     harness.broker.stop().await.unwrap();

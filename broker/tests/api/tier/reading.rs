@@ -173,7 +173,8 @@ async fn assert_everything_reads_back(harness: &mut Harness) {
     }
     assert_eq!(seen[0] as u64, next as u64);
 
-    // From the middle of a batch: either the whole batch, or the records from that offset.
+    // A fetch from the middle of a batch returns the whole batch if batches are requested, and only
+    // the records from that offset if plain records are requested.
     let batch = &sent[40];
     let before: u64 = sent[..40]
         .iter()
@@ -249,7 +250,8 @@ async fn one_fetch_serves_many_partitions_of_the_tier_within_its_bound() {
         assert_eq!(data.error, None);
         assert_eq!(data.records[0].offset, 0);
     }
-    // A small response holds records of some partitions, and the next offset of the others.
+    // If the response is small, only some partitions return records. The others return no records
+    // and an unchanged next offset.
     let few = harness
         .consumer
         .fetch(request(40_000))

@@ -4,7 +4,8 @@ use headwater_broker::config::Settings;
 
 use super::*;
 
-/// Shorter than the configuration allows.
+/// The garbage collection grace period. It is shorter than a configuration file allows, so it is
+/// set through an override.
 const GRACE: Duration = Duration::from_secs(2);
 
 fn shorten_gc(settings: &mut Settings) {

@@ -16,8 +16,8 @@ impl Bucket {
             .count()
     }
 
-    /// Returns a broker that has become the tier's `number`th owner, and an earlier copy of its
-    /// data directory.
+    /// Starts a broker `number` times, so that it has claimed ownership of the tier that often.
+    /// Returns the running broker and a copy of its data directory from after the first run.
     async fn with_a_copy(&self, number: usize) -> (Harness, TempDir) {
         let mut harness = self.broker().await;
         harness.create_with("t", 1, small_segments()).await.unwrap();
@@ -89,7 +89,8 @@ async fn broker_yields_the_tier_to_a_later_one_on_a_copy_of_its_directory() {
     let mut copy = bucket.start_on(copy).await;
     WAIT.until("it owns the tier", async || bucket.owners() == 3)
         .await;
-    // It notices within a minute, and before it commits a head or deletes anything.
+    // The original broker notices its successor within a minute, and in any case before it commits
+    // a head or deletes anything.
     WAIT.until("it detects its successor", async || {
         original.fill("t", 0, 200..300).await;
         tokio::time::sleep(Duration::from_secs(1)).await;

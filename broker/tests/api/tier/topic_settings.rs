@@ -100,7 +100,8 @@ async fn local_retention_and_segment_size_follow_their_settings() {
         "without a bound everything stays"
     );
     harness.configure("t", local(5 * SEGMENT_BYTES, -1)).await;
-    // The local start moves first. Once that is durable, the files are deleted one by one.
+    // The local start offset advances first. The segment files are deleted one by one once the new
+    // offset is durable.
     let some = harness
         .settle_if("t", |part| part.local_bytes <= 7 * SEGMENT_BYTES)
         .await[0]

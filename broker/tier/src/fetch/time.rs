@@ -1,7 +1,9 @@
 //! Timestamp lookups.
 //!
-//! The timestamps that older releases wrote to manifests and footers ignore batches with an unset
-//! maximum. Objects are immutable, so a lookup finds such batches by their append times.
+//! Some producers leave the maximum timestamp in a batch header unset. Older releases ignored such
+//! batches when they wrote timestamps to manifests and footers, so those timestamps may be too low.
+//! Objects are immutable and cannot be corrected, so a lookup uses append times to decide where
+//! such batches could match, and scans there.
 
 use headwater_log::PartitionKey;
 use headwater_record::Offset;
@@ -24,8 +26,9 @@ struct Lookup {
 }
 
 impl Lookup {
-    /// Returns whether records appended no later than this time may match although the index does
-    /// not show it.
+    /// Returns whether a batch with an unset maximum timestamp, appended no later than
+    /// `latest_append_ms`, could contain the requested timestamp. The index does not show such
+    /// batches.
     fn may_match_unset(&self, latest_append_ms: Option<i64>) -> bool {
         latest_append_ms.is_none_or(|ms| ms.saturating_add(UNSET_AHEAD_MS_MAX) >= self.timestamp_ms)
     }
@@ -105,7 +108,9 @@ impl ObjectReader<'_> {
         let mut at = self.offset_of(self.locate(lookup.from).0);
         if may_be_unset {
             at = at.max(self.locate_append(lookup).min(indexed));
-            // An index whose timestamps stop rising suggests a producer that sets no maximum.
+            // Probe in two places: at the first batch appended late enough to match, and where the
+            // indexed timestamps stop rising, which suggests a producer that leaves the maximum
+            // unset.
             let last_rise = self.offset_of(self.locate_time(indexed_max_ms));
             for start in [at, last_rise] {
                 at = at.max(start);
@@ -121,7 +126,9 @@ impl ObjectReader<'_> {
         self.scan(&mut at.max(indexed), lookup, u64::MAX).await
     }
 
-    /// Reads from the batch at `at` and advances it. Stops after `bytes_max`, unless a batch has an unset maximum.
+    /// Searches from the batch at offset `at`, and advances `at` past each batch read. Stops after
+    /// `bytes_max` bytes, unless it finds a batch with an unset maximum timestamp: then it scans to
+    /// the end of the object.
     async fn scan(
         &self,
         at: &mut Offset,

@@ -176,8 +176,8 @@ fn offsets_covered_by_the_head_are_not_uploaded_again() {
     let log = log(0, &[(0, 10), (10, 20)]);
     let actions = fixture.plan(Some(head(4, 0, 15)), &log, 0);
     let jobs = uploads(&actions);
-    assert_eq!(ranges(&jobs), [(15, 20)], "counts from the head's end");
-    assert_eq!(jobs[0].base_offset, at(10), "though the object holds more");
+    assert_eq!(ranges(&jobs), [(15, 20)], "the entry starts at the head's end");
+    assert_eq!(jobs[0].base_offset, at(10), "the object holds the whole segment");
 }
 
 #[test]
@@ -189,7 +189,8 @@ fn a_failed_upload_is_retried_under_a_new_id_after_a_backoff() {
         .partition
         .on_uploaded(&jobs[0], Err(unavailable()), now(0), 0);
     assert!(fixture.plan(None, &log, 1).is_empty());
-    // The result of the second upload, which was abandoned together with the first.
+    // The second upload completes, but it was abandoned when the first failed, so its result is
+    // ignored.
     fixture.finish(&jobs[1]);
     let again = uploads(&fixture.plan(None, &log, 1_000));
     assert_eq!(ranges(&again), [(0, 10), (10, 20)]);
@@ -384,7 +385,8 @@ fn pages_of_an_abandoned_manifest_are_kept_until_the_head_changes() {
             _ => None,
         })
     };
-    // The command may still be in flight.
+    // The commit got no response, so the metadata command may still be in flight and make this
+    // manifest the head.
     assert_eq!(
         keeps_page(&fixture.plan(Some(head(1, 0, 10)), &log, GRACE_MS)),
         Some(true)

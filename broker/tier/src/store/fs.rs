@@ -2,10 +2,12 @@
 //! share.
 //!
 //! An object is written under `tmp/`, synced and hard-linked to its name, and then its directories
-//! are synced up to the root. A link is the only call that takes a name only if it is free, and it
-//! publishes the file atomically. After power loss at any step, the object is either absent or
-//! complete. Leftovers under `tmp/` are removed when the store is opened, an hour after their last
-//! write. If a live broker was that slow, its link finds no file and the upload fails.
+//! are synced up to the root. A hard link is used because, unlike a rename, it fails if the name
+//! already exists, and it publishes the file atomically. After power loss at any step, the object
+//! is either absent or complete.
+//!
+//! Opening the store removes files under `tmp/` that were last written more than an hour ago. If
+//! such a file belongs to a live broker after all, that broker's link fails and so does its upload.
 //!
 //! A directory is removed with its last object.
 
@@ -27,23 +29,25 @@ use uuid::Uuid;
 
 use super::{ListedObject, ObjectMeta, ObjectWriter, Store, StoreError, StoreErrorKind, key};
 
-/// Age of its last write at which a temporary file is considered abandoned.
+/// A temporary file that has not been written for this long is considered abandoned.
 const LEFTOVER_AGE_MS: i64 = 60 * 60 * 1000;
 
-/// An upload is synced after every this many bytes. One large sync would delay the log's syncs on
-/// the same disk.
+/// An upload is synced each time this many bytes have been written. One large sync at the end would
+/// delay the log's syncs on the same disk.
 const UNSYNCED_BYTES_MAX: u64 = 16 << 20;
 
-/// Maximum attempts to recreate a directory that concurrent deletions remove because it is empty.
+/// Maximum number of attempts to link an object into its directory. Concurrent deletions can remove
+/// the directory while it is empty, in which case it is created again.
 const DIRECTORY_ATTEMPTS_MAX: u32 = 16;
 
-/// The errno for "Permission denied". It concerns directory permissions, never missing support for
-/// hard links.
+/// The errno for "Permission denied". From `link`, it indicates a problem with directory
+/// permissions, never missing support for hard links.
 const EACCES: i32 = 13;
 
 /// The services that a file store needs from its runtime.
 pub trait FsHost: Send + Sync + 'static {
-    /// Runs blocking work, inline or on another thread. May also drop it.
+    /// Runs blocking work, inline or on another thread. The host may also drop the work without
+    /// running it, for example at shutdown.
     fn run(&self, work: Box<dyn FnOnce() + Send>);
 
     /// Returns a file's modification time by the file system's clock, in milliseconds since the
@@ -150,8 +154,8 @@ async fn run<T: Send + 'static>(
 }
 
 impl Inner {
-    /// Removes the temporary files of crashed processes. Other processes may share the directory,
-    /// so this goes by age on the file system's clock.
+    /// Removes the temporary files of crashed processes. Live processes may share the directory, so
+    /// files are selected by their age according to the file system's clock.
     fn clear_leftovers(&self) -> io::Result<()> {
         let directory = Path::new(key::TEMP_DIR);
         self.disk.create_dir_all(directory)?;
@@ -207,7 +211,8 @@ impl Inner {
                 .skip(1)
                 .try_for_each(|directory| self.disk.sync_dir(directory))
         });
-        // The object is valid regardless. A leftover is removed when the store is next opened.
+        // The object is valid even if this fails. A leftover temporary file is removed when the
+        // store is next opened.
         if let Err(error) = self.remove_if_exists(temporary) {
             tracing::debug!(file = %temporary.display(), %error, "cannot remove a temporary file");
         }
@@ -454,8 +459,8 @@ fn map_link_error(error: io::Error) -> io::Error {
     }
 }
 
-/// Maps the error for an object that has a needed directory's name, so that it does not look like a
-/// taken key.
+/// Maps the error that occurs when a directory cannot be created because an object has its name.
+/// Left as `AlreadyExists`, it would wrongly suggest that the key being written exists.
 fn map_directory_error(error: io::Error) -> io::Error {
     match error.kind() {
         io::ErrorKind::AlreadyExists | io::ErrorKind::NotADirectory => io::Error::new(

@@ -16,12 +16,12 @@ use bytes::Bytes;
 
 use crate::limits::LIST_PAGE_SIZE;
 
-/// An object store. It has no retries or timeouts: the shell adds those, or the caller retries
-/// later.
+/// An object store. It has no retries or timeouts: the broker's async shell adds those, or the
+/// caller retries later.
 ///
-/// An error says nothing about the effect: a failed put may have been applied, now or later. Keys
-/// are therefore never reused ([`Store::create`]), or are taken once by the first writer
-/// ([`Store::put_if_absent`]).
+/// An error does not mean that the request had no effect: a failed put may have been applied, or
+/// may still be applied later. Keys are therefore either never reused ([`Store::create`]), or
+/// claimed once by the first writer ([`Store::put_if_absent`]).
 #[async_trait]
 pub trait Store: Send + Sync + 'static {
     /// Starts a new object. Nothing is visible under the key until [`ObjectWriter::close`] has

@@ -31,12 +31,13 @@ const DETAIL_BYTES_MAX: usize = 512;
 pub struct WriteOptions {
     /// Part size. A smaller object is sent in one request. S3 and GCS require at least 5 MiB.
     pub chunk_bytes: usize,
-    /// Maximum parts of one object in flight. One more than this is held in memory.
+    /// Maximum number of parts of one object that are uploaded concurrently. One additional part is
+    /// buffered in memory.
     pub concurrent: usize,
 }
 
-/// An error about the store itself and not an object, for which opendal has no kinds. The transport
-/// attaches it as the source of opendal's error.
+/// An error that concerns the whole store rather than one object. opendal has no error kinds for
+/// these, so the transport attaches this type as the source of opendal's error.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct StoreFault {
@@ -104,7 +105,8 @@ impl ObjectStore {
             return Ok(lister);
         }
         let limit = match after {
-            // The store returns all earlier keys first, so use full pages.
+            // This store cannot start a listing after a key, so all earlier keys must be read and
+            // skipped. Use the largest page size.
             Some(_) if !supports_start_after => PAGE_OBJECTS_MAX,
             _ => limit.clamp(1, PAGE_OBJECTS_MAX),
         };
@@ -117,8 +119,9 @@ impl ObjectStore {
         self.operator.lister_options(prefix, options).await
     }
 
-    /// Azure accounts with a hierarchical namespace list directories as empty objects. Our empty
-    /// objects differ by having a checksum.
+    /// Whether a listing entry is a real object. Azure accounts with a hierarchical namespace list
+    /// directories as empty objects. Empty objects that Headwater wrote can be told apart because
+    /// they have a checksum.
     fn is_object(&self, metadata: &Metadata) -> bool {
         let has_checksum = || metadata.content_md5().is_some_and(|sum| !sum.is_empty());
         metadata.is_file()
@@ -229,7 +232,7 @@ impl Store for ObjectStore {
             if !self.is_object(entry.metadata()) || !entry.path().starts_with(prefix) {
                 continue;
             }
-            // For stores that cannot start a listing after a key.
+            // Skip earlier keys here if the store cannot start a listing after a key.
             if after.is_some_and(|after| entry.path() <= after) {
                 continue;
             }
@@ -352,10 +355,12 @@ impl ObjectWriter for BufferedWriter {
     async fn abort(self: Box<Self>) {}
 }
 
-/// Returns whether the error may mean that the range extends past the object's end, which the
-/// caller then checks against its length. opendal has no error kind for a short read, nor for an
-/// invalid range on Azure and Google, so this matches the message text; the suite tests it. The
-/// last pattern is for Azurite's empty responses.
+/// Returns whether the error may mean that the range extends past the object's end. The caller then
+/// checks the range against the object's length.
+///
+/// opendal has no error kind for a short read, nor for an invalid range on Azure and Google, so
+/// this matches the message text. The store test suite covers these patterns. The last one is for
+/// Azurite's empty responses.
 fn may_be_past_end(error: &opendal::Error) -> bool {
     let patterns = [
         "reader got too little data",
@@ -393,7 +398,8 @@ fn to_store_error(action: &'static str, key: &str, error: &opendal::Error) -> St
         ErrorKind::PermissionDenied => StoreErrorKind::Denied,
         ErrorKind::Unsupported => StoreErrorKind::Unsupported,
         ErrorKind::ConfigInvalid => StoreErrorKind::NoStore,
-        // Concurrent requests for one key. A retry learns the outcome.
+        // The request conflicted with a concurrent one for the same key. A retry will show which
+        // one succeeded.
         ErrorKind::Conflict => StoreErrorKind::Unavailable,
         // No response, or an unclassified one: treat the store as unavailable.
         ErrorKind::Unexpected => StoreErrorKind::Unavailable,

@@ -12,8 +12,8 @@ fn flip(bytes: &Bytes, at: usize) -> Bytes {
     bytes.freeze()
 }
 
-/// Asserts that neighboring objects are readable, and that errors in the corrupt object name it and
-/// a range within it.
+/// Asserts that the objects before and after the corrupt `object` are readable, and that every read
+/// error inside it names that object and an offset range within it.
 fn check_loss(fixture: &Fixture, object: &str) {
     assert_eq!(fixture.read(0, 10, 1 << 20).unwrap().bytes, bytes(0, 10));
     assert_eq!(fixture.read(20, 30, 1 << 20).unwrap().bytes, bytes(20, 30));

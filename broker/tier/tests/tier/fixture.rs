@@ -38,12 +38,11 @@ pub(crate) struct Fixture {
     pub(crate) tier: Arc<Tier>,
     pub(crate) head: Option<Head>,
     last_id: u128,
-    /// Id of the next process that takes over the objects.
+    /// Id for the next simulated broker process that takes ownership of the tier's objects.
     next_process_id: Cell<u128>,
 }
 
-/// Segments have `SEGMENT` records in batches of `BATCH`. Each record's timestamp equals its
-/// offset.
+/// Number of records per segment. Each record's timestamp equals its offset.
 pub(crate) const SEGMENT: u64 = 10;
 pub(crate) const BATCH: u64 = 5;
 
@@ -112,8 +111,8 @@ impl Fixture {
         self.tier = Arc::new(tier(&self.store, 1 << 20));
     }
 
-    /// Takes over the objects as a new process of a single-broker cluster and returns its fence
-    /// watch.
+    /// Takes ownership of the tier's objects as a new process of a single-broker cluster, and
+    /// returns that process's `FenceWatch`.
     pub(crate) fn watch(&self) -> FenceWatch {
         self.watch_with_epoch(1).unwrap()
     }
@@ -174,7 +173,8 @@ impl Fixture {
         head
     }
 
-    /// Uploads `segments` segments from offset 0, committing `per_commit` of them with each head.
+    /// Uploads `segments` segments from offset 0, and commits a new head after every `per_commit`
+    /// segments.
     pub(crate) fn fill(&mut self, segments: u64, per_commit: usize) {
         let bases: Vec<u64> = (0..segments).map(|n| n * SEGMENT).collect();
         for bases in bases.chunks(per_commit) {

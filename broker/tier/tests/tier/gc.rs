@@ -47,7 +47,8 @@ fn unreferenced_objects_are_deleted_after_the_grace_period() {
     let before = fixture.keys().len();
     let job = fixture.gc_job(&[number], &[]);
     let report = fixture.collect_garbage(&job).unwrap();
-    // Three segments below the start, the page that held two of them, the orphan, and five manifests.
+    // Deleted: three segments below the log start, the page that listed two of them, the
+    // uncommitted upload, and five manifests.
     assert_eq!((report.deleted, report.waiting), (10, 0));
     assert_eq!(fixture.keys().len(), before - 10);
     assert!(fixture.store.get(&orphan.entry.object_key(KEY)).is_none());

@@ -66,7 +66,7 @@ fn held_objects_are_deleted_only_after_release() {
     let watch = fixture.watch();
     let before = fixture.keys();
     let report = collect_garbage(&mut fixture, &watch).unwrap();
-    // Two segments and a manifest.
+    // The three held objects are two segments and a manifest.
     assert_eq!((report.deleted, report.waiting, report.held), (0, 0, 3));
     let error = delete_topic(&fixture, &watch).unwrap_err();
     assert!(
@@ -143,8 +143,8 @@ fn new_hold_takes_effect_at_the_next_check() {
 #[test]
 fn deletion_is_aborted_if_stalled_after_its_check() {
     let fixture = with_garbage();
-    // Each clock reading advances the time. With the longer delay, the check is stale by the time
-    // it ends.
+    // Each reading of the clock advances it by `delay_ms`. With the longer delay, the result of the
+    // fence check is already too old when the check finishes.
     for (delay_ms, is_aborted) in [(FENCE_AGE_MS_MAX / 3, false), (FENCE_AGE_MS_MAX, true)] {
         let watch = fixture.watch();
         let clock = Arc::new(AtomicU64::new(fixture.store.now_ms()));

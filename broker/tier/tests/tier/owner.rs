@@ -1,5 +1,5 @@
-//! Takeover of the objects by another process of the same cluster, running on a reattached disk or
-//! a copy of it.
+//! Tests in which another process of the same cluster takes ownership of the tier's objects. That
+//! process runs on the same disk after it was reattached, or on a copy of the disk.
 
 use headwater_log::frame;
 use headwater_log::planted::{self, Bug};
@@ -34,8 +34,8 @@ fn is_superseded<T>(result: &Result<T, TierError>) -> bool {
     matches!(result, Err(TierError::Superseded))
 }
 
-/// Returns the watch and head number of a process that keeps running after a successor has taken
-/// over and committed a segment.
+/// Sets up a process that keeps running after a successor has taken ownership and committed a
+/// segment. Returns the fixture, and the old process's fence watch and last head number.
 fn superseded_process(successor_epoch: u64) -> (Fixture, FenceWatch, u64) {
     let mut fixture = Fixture::new();
     let watch = fixture.watch_with_epoch(5).unwrap();
@@ -101,7 +101,8 @@ fn grace_period_protects_successor_objects_until_the_next_owner_check() {
 fn older_process_cannot_take_over_from_the_owner() {
     let fixture = Fixture::new();
     let successor = fixture.watch_with_epoch(7).unwrap();
-    // The older process could not reach the store until now.
+    // A process with an older epoch attempts its takeover only now, as if the store had been
+    // unreachable for it.
     assert!(is_superseded(&fixture.watch_with_epoch(6)));
     assert!(!FenceWatch::default().is_owner() && successor.is_owner());
     block_on(successor.check(&fixture.tier, fixture.store.now_ms())).unwrap();
@@ -111,7 +112,8 @@ fn older_process_cannot_take_over_from_the_owner() {
 fn corrupt_owner_object_is_ignored() {
     let fixture = Fixture::new();
     fixture.watch_with_epoch(7).unwrap();
-    // A takeover attempt that failed its read-back and was abandoned.
+    // An owner object left by a takeover that was abandoned because the object did not read back
+    // correctly.
     let attempt = keys::owner(CLUSTER, 2);
     block_on(fixture.tier.store().put_if_absent(&attempt, "x".into())).unwrap();
     assert!(is_superseded(&fixture.watch_with_epoch(6)));
@@ -171,7 +173,8 @@ impl Fixture {
         Ok(watch)
     }
 
-    /// Advances the clock past the cached result and runs the fence check.
+    /// Advances the clock until the cached result of the fence check has expired, and runs the
+    /// check again.
     fn recheck(&self, watch: &FenceWatch) -> Result<(), TierError> {
         self.store.wait(FENCE_AGE_MS_MAX);
         block_on(watch.check(&self.tier, self.store.now_ms()))
@@ -186,7 +189,7 @@ fn brokers_of_one_cluster_share_ownership() {
         .unwrap();
     let second = members(11, &[(1, 10), (2, 11)]);
     let second = fixture.take_over(process_owner(2, 11, 2), second).unwrap();
-    // The first broker learns of the second only after its first check.
+    // The first broker's check fails until its metadata includes the second broker.
     let unknown = fixture.recheck(&first);
     assert!(matches!(
         unknown,
@@ -209,7 +212,8 @@ fn brokers_of_one_cluster_share_ownership() {
 
 #[test]
 fn cluster_copy_supersedes_all_original_brokers() {
-    // Either both started at the same revision, or only the copy was restarted.
+    // With 21, the original broker and its copy both restarted and registered at the same revision.
+    // With 10, only the copy restarted.
     for original_epoch in [10, 21] {
         let fixture = Fixture::new();
         let known = members(30, &[(1, original_epoch), (2, original_epoch + 1)]);
@@ -243,7 +247,7 @@ fn skipping_the_metadata_check_lets_copy_and_original_share_ownership() {
 #[test]
 fn single_broker_owner_format_is_attributed_to_that_broker() {
     let fixture = Fixture::new();
-    // {broker_epoch: 7}
+    // The protobuf encoding of `{broker_epoch: 7}`.
     let legacy_owner = frame(*b"HWTN", &[8, 7]);
     let key = keys::owner(CLUSTER, 1);
     block_on(

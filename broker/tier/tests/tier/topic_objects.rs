@@ -1,4 +1,5 @@
-//! Topic objects: one is written per change, and the newest are kept.
+//! Topic objects, which hold one topic's metadata in the bucket. One is written for each change of
+//! the topic, and only the newest few are kept.
 
 use bytes::Bytes;
 use headwater_tier::bucket::{self, Snapshot};
@@ -8,7 +9,6 @@ use uuid::Uuid;
 use crate::fixture::{CLUSTER, Fixture, KEY, block_on};
 use crate::gc::GRACE_MS;
 
-/// Number of topic objects kept.
 const KEPT: u64 = 4;
 
 impl Fixture {
@@ -110,8 +110,8 @@ fn latest_snapshot_is_kept_even_if_others_have_higher_revisions() {
         let image = Bytes::from_static(b"image");
         block_on(fixture.tier.put_snapshot(&Snapshot { revision, image })).unwrap();
     };
-    // These snapshots come from a diverged history of another process; this process then became the
-    // owner again.
+    // Snapshots 101 to 119 were written by another process whose metadata history diverged. This
+    // process then regained ownership, and writes a snapshot with a lower revision.
     (101..120).for_each(put);
     put(5);
     let snapshots: Vec<String> = fixture

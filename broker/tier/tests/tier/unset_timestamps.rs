@@ -9,7 +9,8 @@ use headwater_tier::{Footer, SegmentSource, UploadJob};
 
 use crate::fixture::{EPOCH, Fixture, KEY, at, block_on};
 
-/// One record per batch, appended at its timestamp.
+/// Simulates uploads by an older release. Each batch has one record, which is appended `delay_ms`
+/// after its timestamp.
 #[derive(Clone, Copy)]
 struct LegacyUploader {
     segment_records: u64,
@@ -65,7 +66,8 @@ impl SegmentSource for Source {
 }
 
 impl LegacyUploader {
-    /// Uploads segments, and replaces the timestamps of footers and entries with those of the batch headers.
+    /// Uploads segments, and rewrites the maximum timestamps in footers and manifest entries as the
+    /// older release computed them: from the batch headers only, ignoring unset ones.
     fn upload(self, segments: u64) -> Fixture {
         let mut fixture = Fixture::with_pages_of(2);
         for base in (0..segments).map(|n| n * self.segment_records) {

@@ -28,7 +28,8 @@ pub(crate) struct Args {
     operation: OperationArgs,
 }
 
-/// Start a broker with an empty data directory, under the old one's name or another, then run this.
+/// Start a broker with an empty data directory, under the old broker's name or a new name, then run
+/// this command.
 #[derive(Debug, clap::Args)]
 pub(crate) struct ReplaceArgs {
     /// Id of the broker whose disk is lost

@@ -70,7 +70,7 @@ pub(crate) struct Args {
     /// Stop after this many records
     #[arg(long, value_name = "N", value_parser = parse_count)]
     max: Option<u64>,
-    /// Output format: text (its value), pretty, json, ndjson, template=…
+    /// Output format: text (the record's value), pretty, json, ndjson, template=…
     #[arg(short, long, value_name = "FORMAT", default_value = "text")]
     output: RecordFormat,
     /// Text printed for a null key or value

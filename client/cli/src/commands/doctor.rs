@@ -1,4 +1,5 @@
-//! `headwater doctor`: checks each step from this machine to a stored record.
+//! `headwater doctor`: checks each step needed to store a record from this machine, from DNS lookup
+//! to produce and fetch.
 
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};

@@ -39,8 +39,9 @@ pub(super) fn default_kafka(client: SocketAddr) -> SocketAddr {
     }
 }
 
-/// The preferred HTTP address. A non-default gRPC port suggests that another broker on this machine
-/// needs the default HTTP port.
+/// Returns the preferred HTTP address of a broker that serves gRPC on `client`. A non-default gRPC
+/// address suggests that another broker runs on this machine and needs the default HTTP port, so a
+/// free port is used in that case.
 pub(super) fn default_http(client: SocketAddr) -> SocketAddr {
     if client == CLIENT_DEFAULT {
         HTTP_DEFAULT
@@ -53,7 +54,8 @@ pub(super) const fn loopback(port: u16) -> SocketAddr {
     SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), port)
 }
 
-/// The address as a broker advertises it: clients cannot dial `0.0.0.0`.
+/// Returns the address that a broker advertises. An unspecified IP such as `0.0.0.0` becomes
+/// `localhost`, because clients cannot connect to it.
 pub(super) fn advertised(address: SocketAddr) -> String {
     if address.ip().is_unspecified() {
         format!("localhost:{}", address.port())
@@ -63,7 +65,8 @@ pub(super) fn advertised(address: SocketAddr) -> String {
 }
 
 impl LocalArgs {
-    /// Fails, naming the flag, unless all given addresses can be bound at the same time.
+    /// Checks that all addresses given by flags can be bound at the same time. The error names the
+    /// offending flag.
     pub(super) fn check_addresses(&self) -> Outcome {
         let flags = [
             ("--listen", self.listen),

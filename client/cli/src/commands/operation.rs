@@ -46,8 +46,8 @@ pub(crate) enum WaitCondition {
     Removed(i32),
 }
 
-/// Shows the plan, prompts for confirmation and starts the operation. The argument of `operate` is
-/// `dry_run`.
+/// Shows the plan, prompts for confirmation and starts the operation. `operate` is called with
+/// `true` for the dry run, and then with `false` to execute the plan.
 pub(crate) async fn run_operation(
     action: &str,
     args: &OperationArgs,
@@ -101,8 +101,8 @@ async fn wait(session: &Session, admin: &Admin, until: WaitCondition) -> Result<
     Ok(())
 }
 
-/// Counts the partitions led by a broker: those that another broker could lead, and those that none
-/// could.
+/// Counts the partitions that broker `id` leads. Returns the number that another broker could lead,
+/// and the number that no other broker can lead.
 async fn count_led_partitions(admin: &Admin, id: i32) -> Result<(usize, usize), Error> {
     let eligible = |broker: &&Broker| {
         broker.broker_id != id

@@ -38,7 +38,8 @@ async fn status(args: OutputArgs, session: &Session) -> Outcome {
         .quorum()
         .await
         .map_err(|error| Failure::from_client(action, &error))?;
-    // A broker that cannot reach the leader may still get a current view from a peer.
+    // Prefer the staleness reported in the response: a broker that cannot reach the quorum leader
+    // may still have obtained a current view from a peer.
     if let Some(in_quorum) = quorum.in_quorum {
         coverage.stale = !in_quorum;
     }

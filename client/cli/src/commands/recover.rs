@@ -15,13 +15,13 @@ pub(crate) struct Args {
     /// Data directory of the surviving broker, which must be stopped
     #[arg(long, value_name = "DIR")]
     data_dir: PathBuf,
-    /// The cluster's tier.url, to keep uploads that this broker does not know
+    /// The cluster's tier.url, to keep uploads that are missing from this broker's metadata
     #[arg(long, value_name = "URL")]
     tier: Option<String>,
     /// Directory with credential files [default: the environment or the machine's role]
     #[arg(long, value_name = "DIR", requires = "tier")]
     credentials_dir: Option<PathBuf>,
-    /// Do not read the tier; uploads that this broker does not know are deleted later
+    /// Do not read the tier; uploads that are missing from this broker's metadata are deleted later
     #[arg(long, conflicts_with = "tier")]
     ignore_tier: bool,
     #[command(flatten)]

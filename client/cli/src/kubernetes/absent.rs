@@ -1,5 +1,5 @@
 //! Replaces the `kubernetes` module in builds without the `kubernetes` feature. Each command that
-//! needs it fails and names the build that has it.
+//! needs Kubernetes fails with an error that says how to install the full build.
 
 use std::ffi::OsString;
 

@@ -17,7 +17,7 @@ pub(crate) const KAFKA_PORT: u16 = 9092;
 /// The broker's port for metrics and health.
 pub(crate) const HTTP_PORT: u16 = 7680;
 
-/// Maximum wait for a ready pod. A broker restart takes less.
+/// Maximum time to wait for a ready pod. Chosen to be longer than a broker restart.
 pub(super) const POD_WAIT: Duration = Duration::from_secs(15);
 /// Interval between polls for a ready pod.
 pub(super) const POD_POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -61,7 +61,7 @@ impl Brokers {
             .await
     }
 
-    /// Lists the ready pods, the one with the UID `preferred` first.
+    /// Lists the ready pods. The pod whose UID is `preferred` comes first.
     ///
     /// # Errors
     /// Fails if no pod is ready.
@@ -200,7 +200,7 @@ pub(crate) mod tests {
         .unwrap()
     }
 
-    /// The status of a pod that is ready, or not.
+    /// Returns the status of a running pod with the given readiness.
     pub(crate) fn running(ready: bool) -> Value {
         let ready = if ready { "True" } else { "False" };
         json!({"phase": "Running", "conditions": [{"type": "Ready", "status": ready}]})

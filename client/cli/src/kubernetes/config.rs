@@ -103,7 +103,8 @@ fn read_merged(files: &[PathBuf], required: bool) -> Outcome<Option<Kubeconfig>>
     Ok(merged)
 }
 
-/// Names the tab, code fence or similar that makes a kubeconfig invalid.
+/// If a kubeconfig is invalid because of a copy-and-paste artifact, such as a tab or a Markdown
+/// code fence, returns a message that names the artifact.
 fn yaml_artifact(file: &Path) -> Option<String> {
     let parser = |text: &str| Kubeconfig::from_yaml(text).map_err(|error| error_chain(&error));
     match yaml::parse(&yaml::read(file).ok()?, parser) {

@@ -60,7 +60,8 @@ impl PodConnection {
         })
     }
 
-    /// Waits for the HTTP/2 settings that a broker sends first on its gRPC port. They stay in the stream.
+    /// Waits for the HTTP/2 SETTINGS frame that a broker sends first on its gRPC port. The bytes
+    /// are not consumed, so the client still reads them from the stream.
     pub(super) async fn wait_for_broker(&mut self) -> Outcome {
         let why = tokio::select! {
             biased;

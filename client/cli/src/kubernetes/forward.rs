@@ -1,8 +1,8 @@
 //! A local port that forwards connections to a broker pod through the API server.
 //!
-//! Each connection has its own tunnel to a pod that is ready at that moment, preferably the
-//! previous one. When a pod goes away its connections close, but the port stays open, so clients
-//! reconnect to another pod.
+//! Each connection gets a separate tunnel to a pod that is ready at that moment, preferably the pod
+//! that the previous connection used. When a pod goes away its connections close, but the local
+//! port stays open, so clients reconnect to another pod.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -33,12 +33,12 @@ pub(crate) enum ForwardEvent {
     /// An established connection failed.
     ConnectionLost {
         pod: String,
-        /// The error reported by the pod's side.
+        /// The error reported by the remote end of the tunnel.
         why: String,
     },
 }
 
-/// A port that is forwarded until this is dropped.
+/// A port forward. Dropping it stops the forwarding.
 #[derive(Debug)]
 pub(crate) struct Forward {
     address: SocketAddr,
@@ -112,7 +112,8 @@ pub(super) async fn free_port() -> Outcome<TcpListener> {
         .map_err(|error| Failure::new("cannot listen on a local port").why(error.to_string()))
 }
 
-/// Accepts connections until dropped. Dropping also closes the connections.
+/// Accepts connections until the future is dropped. Dropping it also closes all accepted
+/// connections.
 async fn serve(listener: TcpListener, router: Arc<Router>) {
     let mut connections = JoinSet::new();
     loop {
@@ -130,7 +131,7 @@ async fn serve(listener: TcpListener, router: Arc<Router>) {
 }
 
 async fn handle_connection(router: Arc<Router>, local: TcpStream) {
-    // An error here is harmless: it only slows down small requests.
+    // Failing to set `TCP_NODELAY` is harmless: it only slows down small requests.
     let _ = local.set_nodelay(true);
     match router.tunnel().await {
         Ok((pod, tunnel)) => {

@@ -17,14 +17,15 @@ pub(crate) struct Operator {
     pub(crate) namespace: String,
     /// Name of the operator's pod.
     pub(crate) holder: String,
-    /// Whether the Lease was renewed within its duration, by this machine's clock.
+    /// Whether the operator is active: it renewed the Lease within the lease duration, according to
+    /// this machine's clock.
     pub(crate) acts: bool,
     /// Seconds since the last renewal.
     pub(crate) renewed_ago_seconds: u64,
 }
 
 impl Operator {
-    /// `operator X in namespace Y, which renewed its Lease 2s ago`.
+    /// Returns a description such as `operator X in namespace Y, which renewed its Lease 2s ago`.
     pub(crate) fn describe(&self) -> String {
         let ago = Duration::from_secs(self.renewed_ago_seconds);
         format!(
@@ -91,7 +92,8 @@ mod tests {
         };
         assert!(is_active("2026-01-01T00:00:14Z"));
         assert!(!is_active("2026-01-01T00:01:00Z"));
-        // The local clock is slightly behind.
+        // A renewal time in the future, caused by a local clock that is slightly behind, still
+        // counts as active.
         assert!(is_active("2025-12-31T23:59:50Z"));
         let now = "2026-01-01T00:00:02Z".parse().unwrap();
         assert!(holder_of(&lease(""), now).is_none());

@@ -204,7 +204,7 @@ fn select_cluster(
     }
 }
 
-/// The error for a Cluster that does not exist in the namespace.
+/// Returns the error for a Cluster that does not exist in the namespace.
 pub(crate) fn no_cluster(namespace: &str, name: Option<&str>, known: &[String]) -> Failure {
     let summary = match name {
         Some(name) => format!("there is no Cluster {name} in namespace {namespace}"),

@@ -1,5 +1,6 @@
-//! Selects the proxy for the API server, as kubectl does. The `kube` crate instead compares
-//! `NO_PROXY` with the proxy's own address.
+//! Selects the HTTP proxy for connections to the API server in the same way as kubectl. The `kube`
+//! crate's selection is not used, because it compares `NO_PROXY` with the proxy's address instead
+//! of the API server's.
 
 use std::net::IpAddr;
 
@@ -8,8 +9,9 @@ use kube::Config;
 
 use crate::failure::{Failure, Outcome};
 
-/// Sets the proxy to `named`, the kubeconfig's `proxy-url`, if present. Otherwise uses the
-/// environment's, unless the API server matches `NO_PROXY` or is local.
+/// Sets the proxy in `config`. The kubeconfig's `proxy-url` (`kubeconfig_proxy`) takes precedence.
+/// Otherwise the proxy comes from the environment, unless the API server matches `NO_PROXY` or has
+/// a loopback address.
 pub(super) fn configure(
     config: &mut Config,
     named: Option<String>,

@@ -23,8 +23,8 @@ pub(super) fn reject_document(first_line: &[u8]) -> Result<(), InputError> {
     })
 }
 
-/// Warns if the input looks like a consumer's JSON output, which would be stored as plain values.
-/// That may be intended.
+/// Warns if the input looks like a consumer's JSON output (envelopes with key, value and offset),
+/// which would be stored whole as record values. This is not an error, because it may be intended.
 pub(super) fn warn_if_envelope(first_value: &[u8], input: &mut Input<'_>) {
     let names = ["\"timestamp_ms\"", "\"offset\""];
     let is_named = |json: &str| names.iter().any(|name| json.contains(name));

@@ -128,8 +128,9 @@ impl Read for DecodingReader {
     }
 }
 
-/// Reads only as many bytes as needed to detect a signature, because the input may be interactive.
-/// Returns them without a byte order mark. For JSON it reads at least two bytes, to detect UTF-16.
+/// Detects a signature, reading only as many bytes as needed because the input may be interactive.
+/// For JSON it reads at least two bytes, to detect UTF-16. Returns the bytes read, minus any byte
+/// order mark, and the signature.
 fn read_signature(
     reader: &mut impl Read,
     is_json: bool,

@@ -74,7 +74,8 @@ impl<'de> Visitor<'de> for RecordVisitor {
         }
         let value = match value.0 {
             Some((_, value)) => value,
-            // rpk omits the value field for a null value.
+            // rpk omits the `value` field for a null value. Its output is recognized by the
+            // `offset` field.
             None if was_consumed => None,
             None => {
                 let why = "it has no field `value` (null makes a record without value)";
@@ -91,7 +92,8 @@ impl<'de> Visitor<'de> for RecordVisitor {
     }
 }
 
-/// A value that only one of several alternative fields may set, with that field's name.
+/// A value that may be set only once, by any one of several alternative JSON fields. Also stores
+/// the name of the field that set it, for error messages.
 struct SetOnce<T>(Option<(&'static str, T)>);
 
 impl<T> SetOnce<T> {

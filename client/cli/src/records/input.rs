@@ -20,7 +20,7 @@ const BUFFER_BYTES: usize = 1 << 20;
 /// Maximum records per chunk: enough to amortize the channel overhead.
 const CHUNK_RECORDS_MAX: usize = 1024;
 
-/// Earlier timestamps are probably in the wrong unit.
+/// Timestamps before this one are probably in the wrong unit, such as seconds.
 const YEAR_2000_MS: i64 = 946_684_800_000;
 
 /// Consecutive records of the input.
@@ -37,9 +37,9 @@ pub(crate) struct Chunk {
 pub(super) struct Outbox {
     sender: mpsc::Sender<Outcome<Chunk>>,
     pending: Chunk,
-    /// Records still to skip.
+    /// Number of records still to skip.
     skip: u64,
-    /// Records still to read. Zero once the receiver is gone.
+    /// Number of records still to read. Set to zero once the channel's receiver is dropped.
     remaining: u64,
     /// Whether the warning about an implausible timestamp was already given.
     timestamp_warned: bool,
@@ -95,8 +95,8 @@ impl Outbox {
         }
     }
 
-    /// Flushes the last records, then sends the read error, if any, unless enough records were
-    /// read.
+    /// Flushes the last records, then sends the read error, if any. The error is dropped if all the
+    /// wanted records were already read.
     pub(super) fn finish(mut self, outcome: Outcome) {
         self.flush();
         if let Err(failure) = outcome
@@ -298,12 +298,14 @@ impl<'a> Input<'a> {
             if value.len() as u64 > ITEM_BYTES_MAX {
                 return Err(self.too_long());
             }
-            // An unterminated value would swallow the rest of the input. Check for syntax errors
-            // each time the size doubles, which keeps the cost linear.
+            // An unterminated value would swallow the rest of the input, so stop at a syntax error
+            // and let the caller's parser report it. Checking only each time the size doubles keeps
+            // the total cost linear.
             if value.len() >= next_check_bytes {
                 next_check_bytes = 2 * value.len();
-                // The parser treats a trailing `-` or `1e` as invalid rather than incomplete, so
-                // leave a trailing number out.
+                // The bytes read so far may end in the middle of a number. The parser treats a
+                // trailing `-` or `1e` as invalid rather than incomplete, so exclude a trailing
+                // number from the check.
                 let is_of_number = |byte: &u8| b"+-.0123456789Ee".contains(byte);
                 let number = value.iter().rev().take_while(|byte| is_of_number(byte));
                 let before_number = &value[..value.len() - number.count()];
@@ -330,7 +332,8 @@ struct JsonScanner {
     depth: usize,
     in_string: bool,
     is_escaped: bool,
-    /// The value has neither brackets nor quotes.
+    /// Whether the value is a number or a literal such as `true`, which has neither brackets nor
+    /// quotes.
     is_bare: bool,
 }
 

@@ -67,7 +67,8 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
             .get_topic(name)
             .await
             .map_err(|error| Failure::from_client(&format!("read {name}"), &error))?;
-        // A topic may be listed under two names, and a partition twice.
+        // Skip duplicates: the user may have listed a topic by both its qualified and its
+        // unqualified name. The set below also removes duplicate partitions.
         if topics.contains(&topic.name) {
             continue;
         }
@@ -84,7 +85,7 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
         ranges.extend(resolver.ranges(plan).await?);
         topics.push(topic.name);
     }
-    // Records carry their topic's full name.
+    // Continue with the topics' fully qualified names, because consumed records carry those names.
     let plan = &ReadPlan {
         topics,
         ..plan.clone()
@@ -113,7 +114,8 @@ pub(crate) async fn read(client: &Client, plan: &ReadPlan, sink: &mut impl Sink)
     }
 }
 
-/// Reads the ranges to their ends, including an end time in the future.
+/// Reads the ranges to their ends. If the plan has an end time in the future, follows the
+/// partitions until that time.
 async fn read_ranges(
     client: &Client,
     plan: &ReadPlan,
@@ -128,7 +130,8 @@ async fn read_ranges(
         () = sleep_until_wall_clock(until_ms) => {}
         outcome = stream(client, plan, &mut ranges, sink) => return outcome,
     }
-    // Records from just before the end time may not have been read yet.
+    // The end time has been reached, but records from just before it may not have been read yet.
+    // Resolve the time to end offsets and read up to those.
     for ranges in ranges.chunk_by_mut(|a, b| a.topic == b.topic) {
         let resolver = OffsetResolver {
             client,
@@ -196,7 +199,8 @@ struct RecordBuffer {
 }
 
 impl RecordBuffer {
-    /// The newest `count` by timestamp, keeping the order within each partition.
+    /// Returns the newest `count` records by timestamp, keeping the offset order within each
+    /// partition.
     fn newest(self, count: usize) -> Vec<ConsumerRecord> {
         let mut queues: Vec<_> = self.partitions.into_values().collect();
         queues.sort_by(|a, b| partition_key(a.back()).cmp(&partition_key(b.back())));
@@ -290,7 +294,8 @@ async fn stream(
             break;
         };
         let index = indexes.get(&(batch.topic.to_string(), batch.partition));
-        // A partition that was added since the start has no end.
+        // A partition that was added after the read started has no entry in `ranges`, and is read
+        // without an end offset.
         let mut added = Range {
             topic: String::new(),
             partition: batch.partition,
@@ -343,7 +348,8 @@ impl OffsetResolver<'_> {
         };
         let ends = match plan.until {
             None if plan.follow => vec![u64::MAX; self.partitions.len()],
-            // The end offset is resolved once that time is reached.
+            // The end time is in the future. `read_ranges` resolves it to offsets once that time is
+            // reached.
             Some(EndPosition::Time(until_ms))
                 if plan.follow && until_ms > Timestamp::now().as_millisecond() =>
             {

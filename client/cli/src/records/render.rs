@@ -134,7 +134,7 @@ impl Renderer {
     }
 }
 
-/// Appends the fields that `produce` can read back, and the closing brace.
+/// Appends the fields that `produce --format ndjson` can read back, followed by the closing brace.
 fn push_record(out: &mut Vec<u8>, record: &ConsumerRecord) {
     push(
         out,

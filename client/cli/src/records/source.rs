@@ -146,7 +146,7 @@ pub(super) mod tests {
     }
 
     impl ReadResult {
-        /// The values, null as `-`.
+        /// Returns the record values as text, with `-` for a null value.
         pub(in crate::records) fn values(&self) -> Vec<&str> {
             self.records.iter().map(text_of).collect()
         }

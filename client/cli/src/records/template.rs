@@ -107,7 +107,8 @@ impl FromStr for Template {
     }
 }
 
-/// Text in which `\n`, `\t`, `\r`, `\0` and `\\` are escapes.
+/// Replaces the backslash escapes in `text` (line feed, tab, carriage return, NUL and backslash)
+/// with the characters they stand for.
 pub(crate) fn unescape(text: &str) -> Result<String, String> {
     let mut chars = text.chars();
     let mut unescaped = String::new();

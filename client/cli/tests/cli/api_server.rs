@@ -14,8 +14,8 @@ use tungstenite::{Message, WebSocket};
 
 use crate::support::{Run, finish, program};
 
-/// Returns the object at a path. `None` gives 404, as for an unknown kind. A string is sent as
-/// plain text.
+/// A callback that returns the object at a request path. `None` gives a 404 response, as for an
+/// unknown kind. A JSON string is sent as plain text.
 type Objects = dyn Fn(&str) -> Option<Value> + Send + Sync;
 
 /// The mock server, and a kubeconfig that points to it.
@@ -141,8 +141,8 @@ impl State {
         }
     }
 
-    /// Relays bytes between a websocket and the pod's backend. Channel 0 is data and 1 is errors;
-    /// each starts with the port number.
+    /// Relays bytes between a websocket and the pod's backend. Channel 0 carries data and channel 1
+    /// carries errors. The first message on each channel is the port number.
     fn tunnel(&self, mut client: TcpStream, pod: &str, port: u16, head: &str) {
         let backend = self
             .backends

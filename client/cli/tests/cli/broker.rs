@@ -1,4 +1,4 @@
-//! A private broker for one test: `headwater quickstart` on a free port and a fresh directory.
+//! A broker dedicated to one test: `headwater quickstart` on a free port and a fresh directory.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::process::{Child, Stdio};
 
 use crate::support::{Run, program, run, run_with_input};
 
-/// Killed on drop.
+/// A running broker process, which is killed on drop.
 pub(crate) struct Broker {
     child: Child,
     pub(crate) endpoint: String,

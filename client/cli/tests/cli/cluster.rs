@@ -8,7 +8,7 @@ use crate::broker::interrupt;
 use crate::port::free_port;
 use crate::support::{Run, program, run, run_with_input};
 
-/// Killed on drop, together with its brokers.
+/// A running `cluster start` process, which is killed on drop together with its brokers.
 pub(crate) struct Cluster {
     child: Child,
     stdout: BufReader<ChildStdout>,

@@ -26,8 +26,8 @@ const ONE_BROKER: &[&str] = &[
 /// Pages whose `headwater` commands run against three brokers.
 const THREE_BROKERS: &[&str] = &["docs/tutorial.md", "docs/operations/cluster.md"];
 
-/// Prefix of `page#heading`, prefix of the command, and the reason it is not run here. An empty
-/// prefix matches everything.
+/// Documented commands that this test does not run. Each row has a prefix of `page#heading`, a
+/// prefix of the command, and the reason. An empty prefix matches everything.
 #[rustfmt::skip]
 const NOT_RUN: &[(&str, &str, &str)] = &[
     ("", "kind ", "needs Docker; not tested"),
@@ -102,7 +102,8 @@ fn every_subcommand_and_flag_in_the_documents_exists() {
             .flat_map(|line| line.split('`').skip(1).step_by(2));
         let all = inline.chain(blocks.iter().map(|command| command.text.as_str()));
         for arguments in all.filter_map(headwater_arguments) {
-            // The parser rejects unknown words before it reaches --help.
+            // Appending `--help` validates the command without running it, because the parser
+            // rejects unknown arguments before it reaches `--help`.
             let words: Vec<_> = arguments.split_whitespace().chain(["--help"]).collect();
             let run = run(&words);
             let names_a_flag = run.stderr.contains("a value is required");
@@ -206,7 +207,8 @@ fn commands(page: &str) -> Vec<DocumentedCommand> {
     commands
 }
 
-/// The Markdown files below a directory, which is empty or ends with a slash.
+/// Returns the Markdown files below `directory`, recursively. `directory` is relative to the
+/// repository root, and is either empty or ends with a slash.
 fn pages(directory: &str) -> Vec<String> {
     let mut paths = Vec::new();
     for entry in fs::read_dir(Path::new(ROOT).join(directory)).expect("a directory") {

@@ -7,7 +7,7 @@ use std::process::Command;
 use crate::broker::Broker;
 use crate::support::{Run, finish, program, run};
 
-/// The CLI with working directory `work` and a different home directory.
+/// Returns the CLI command, with `home` as its home directory and `work` as its working directory.
 fn at_home(home: &Path, work: &Path) -> Command {
     let mut command = program();
     command.env("HOME", home).current_dir(work);
@@ -114,7 +114,8 @@ fn with_file(command: &[&str], content: &[u8]) -> Run {
     finish(program().args(command).arg(file.path()))
 }
 
-/// Variants of a text as editors, terminals and web pages save it.
+/// Returns variants of a text as editors, terminals and web pages might save it, with different
+/// line endings, whitespace and byte order marks.
 fn saved_variants(text: &str) -> [String; 7] {
     [
         text.to_owned(),
@@ -204,7 +205,7 @@ fn an_error_in_a_broker_configuration_names_the_pasted_character() {
         ),
         ("“form”: true\n", "line 1 has curly quotes"),
         ("rack: a\nform: “true”\n", ":2) has curly quotes"),
-        // Harmless characters are not blamed for another error.
+        // Unusual but harmless characters must not be reported as the cause of an unrelated error.
         ("rack:\ta # “b”\u{a0}\nfrom: true\n", "did you mean form?"),
         ("\u{feff}rack: a\nfrom: true\n", "did you mean form?"),
     ] {

@@ -42,7 +42,7 @@ pub(crate) fn cluster(name: &str) -> Value {
 
 pub(crate) const SHOP: &str = "/apis/headwater.dev/v1alpha1/namespaces/shop";
 
-/// One Cluster with one Topic, and no pods.
+/// Serves a mock Kubernetes cluster with one Cluster, one Topic and no pods.
 pub(crate) fn demo(path: &str) -> Option<Value> {
     let topic = json!({"clusterRef": {"name": "demo"}});
     match path {
@@ -55,7 +55,7 @@ pub(crate) fn demo(path: &str) -> Option<Value> {
     }
 }
 
-/// One Topic that is stuck in deletion, and one that is not being deleted.
+/// Serves one Topic that is stuck in deletion, and one that is not being deleted.
 fn stuck(path: &str) -> Option<Value> {
     let metadata = |name: &str, deleted: Option<&str>| {
         json!({
@@ -333,7 +333,7 @@ pub(crate) fn pod(name: &str) -> Value {
     })
 }
 
-/// A Cluster with one ready pod.
+/// Serves the same objects as `demo_objects`, plus one ready pod called `name`.
 fn with_pod(path: &str, name: &str) -> Option<Value> {
     match path {
         "/api/v1/namespaces/shop/pods" => list(&[pod(name)]),

@@ -246,7 +246,7 @@ fn following_consumer_exits_when_stdout_closes() {
         let mut line = String::new();
         stdout.read_line(&mut line).expect("it can be read");
         assert_eq!(line, "a\n");
-        // No more records arrive, so the command must notice without writing to the pipe.
+        // No more records arrive, so the command must detect the closed pipe without writing to it.
         drop(stdout);
         assert!(child.wait().expect("it ends").success(), "{command:?}");
     }

@@ -12,7 +12,8 @@ use crate::api_server::{MockApiServer, server};
 use crate::kubernetes::{SHOP, cluster, demo, list, pod, resource};
 use crate::support::{Run, finish};
 
-/// A Cluster with credentials in many places. Each contains `hush`.
+/// Serves a Cluster with credentials in many places. Each credential contains the word `hush`, so
+/// that a leak is easy to detect.
 fn leaky_objects(path: &str) -> Option<Value> {
     let event = |name: &str, message: &str| {
         json!({

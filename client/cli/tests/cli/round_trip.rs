@@ -93,7 +93,8 @@ fn an_export_is_byte_equal_and_copies_a_topic() {
         .exits(0)
         .stdout;
     assert_eq!(sorted(&export), sorted(&sample));
-    // The same keys go to the same partitions in the same order.
+    // When the export is produced to another topic, the same keys go to the same partitions in the
+    // same order.
     let input = export.as_bytes();
     broker
         .run_with_input(&["produce", "b", "--format", "ndjson"], input)
@@ -239,7 +240,8 @@ fn closed_stdout_ends_the_program_silently() {
         .spawn()
         .expect("the program starts");
     drop(child.stdout.take());
-    // The first write may have preceded the close. More records force another.
+    // The consumer may have written all its output before the pipe was closed. Produce more records
+    // to force another write.
     broker
         .run(&["produce", "flights", "--file", SAMPLE])
         .exits(0);
@@ -389,7 +391,7 @@ fn doctor_waits_for_a_broker_that_is_still_starting() {
         let endpoint = endpoint.clone();
         std::thread::spawn(move || run(&["doctor", "--wait", "1m", "--endpoint", &endpoint]))
     };
-    // The first attempt finds no broker.
+    // Wait so that the doctor's first attempt finds no broker.
     std::thread::sleep(Duration::from_millis(500));
     let dir = tempfile::tempdir().expect("a directory");
     let mut broker = quickstart(dir.path(), &endpoint)

@@ -1,5 +1,5 @@
-//! The Kubernetes commands against a Cluster of three pods. Kubernetes lists all as ready, even
-//! dead ones.
+//! The Kubernetes commands against a Cluster of three pods. The mock API server lists all pods as
+//! ready, even dead ones.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Stdio};
@@ -17,7 +17,7 @@ fn three_pods(path: &str) -> Option<Value> {
     }
 }
 
-/// `demo-0` is dead. The other pods forward to the broker.
+/// Starts a mock API server on which `demo-0` is dead and the other pods forward to `broker`.
 fn with_a_dead_pod(broker: &Broker) -> MockApiServer {
     let api = MockApiServer::start(three_pods);
     api.backend("demo-0:7650", server(drop));
@@ -83,8 +83,8 @@ fn imported_context_skips_a_dead_pod_and_fails_over() {
     assert!(api.requests().concat().contains("demo-2/portforward"));
 }
 
-/// The Kafka port is fixed, so the test uses its own loopback address. Only Linux provides those by
-/// default.
+/// The Kafka port cannot be changed, so the test listens on a unique loopback IP address instead.
+/// Only Linux provides such addresses by default.
 #[cfg(target_os = "linux")]
 #[test]
 fn kafka_port_fails_over_to_a_responsive_pod() {

@@ -314,7 +314,8 @@ fn disabling_tiering_needs_confirmation_and_dry_run_only_previews() {
 
 #[test]
 fn shorter_retention_warns_about_deletion_and_longer_does_not() {
-    // With a tier or without: the records are deleted wherever they are.
+    // Retention deletes records both locally and in the tier, so the warning appears with and
+    // without a tier.
     for has_tier in [true, false] {
         let fake = FakeBroker::start(has_tier, Vec::new());
         let edit = |retention| fake.run(&["topic", "edit", "orders", "--retention", retention]);

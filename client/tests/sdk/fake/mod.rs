@@ -71,14 +71,16 @@ pub(crate) struct State {
     /// While set, batches are stored but their acknowledgements are held back.
     pub(crate) hold_acks: bool,
     pub(crate) credit_bytes: i64,
-    /// Peak unacknowledged bytes on a stream, not counting single batches.
+    /// Peak unacknowledged bytes on a stream. Only measured while several batches are
+    /// unacknowledged, because a single batch may exceed the credit.
     pub(crate) outstanding_bytes_max: i64,
     /// Peak unacknowledged batches of one partition.
     pub(crate) outstanding_batches_max: usize,
     pub(crate) next_stream: u64,
     pub(crate) next_producer: i64,
     pub(crate) named_producers: HashMap<String, (i64, i32)>,
-    /// Each subscription message consumes the next status. One other than `Ok` ends the stream.
+    /// Each subscription message consumes the next status in this queue. A status other than `Ok`
+    /// ends the stream.
     pub(crate) subscribe_faults: VecDeque<tonic::Status>,
     pub(crate) subscriptions: Vec<v1::SubscribeRequest>,
     /// Maximum batches per subscription message.

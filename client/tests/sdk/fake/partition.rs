@@ -15,9 +15,9 @@ pub(crate) struct FakePartition {
     pub(crate) damaged: Option<(u64, u64)>,
     /// If set, reads fail with this reason and retriable flag.
     pub(crate) unreadable: Option<(&'static str, bool)>,
-    /// By producer id: epoch and the last 16 batches.
+    /// The epoch and the last 16 batches of each producer, by producer id.
     pub(crate) producers: HashMap<i64, (i16, VecDeque<StoredBatch>)>,
-    /// By stream: the current window, and whether one of its batches was rejected.
+    /// The current window of each stream, and whether a batch of that window was rejected.
     pub(crate) windows: HashMap<u64, (u32, bool)>,
 }
 

@@ -63,7 +63,7 @@ impl TopicService for Topics {
         &self,
         request: Request<v1::ListTopicsRequest>,
     ) -> Result<Response<v1::ListTopicsResponse>, Status> {
-        // Pages of two.
+        // Each page has two topics.
         let token = request.into_inner().page_token;
         let state = self.0.state();
         let mut remaining = state

@@ -14,8 +14,8 @@ use crate::systems::{Class, Headwater, Kafka, Nats, System};
 /// Time for a server to become idle before its memory is measured.
 const SETTLE_TIME: Duration = Duration::from_secs(2);
 
-/// Headwater gets its advertised partition count. The other systems get fewer, because they create
-/// them slowly.
+/// Measures Headwater with 10,000 partitions, the number that its documentation advertises. The
+/// other systems get 1,000, because they create partitions slowly.
 pub(crate) fn partitions(bench: &mut Bench, rounds: &mut Rounds) {
     let (many, fewer) = (bench.count(10_000), bench.count(1_000));
     rounds.measure(&format!("Headwater, {many} partitions"), || {

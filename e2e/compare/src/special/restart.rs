@@ -6,8 +6,8 @@ use crate::rounds::{Outcome, Rounds};
 use crate::systems::{ALL_SYSTEMS, Class, System, SystemKind};
 use crate::work::{BULK, Work};
 
-/// Measures each system on a dedicated server with 1 GiB. NATS runs only unsynced, because a synced
-/// GiB takes it half an hour.
+/// Measures each system on a dedicated server that holds 1 GiB. NATS runs only in the unsynced
+/// class, because writing 1 GiB with syncs takes it half an hour.
 pub(crate) fn restart(bench: &mut Bench, rounds: &mut Rounds) {
     for class in [Class::Unsynced, Class::Fsynced] {
         for kind in ALL_SYSTEMS {
@@ -20,8 +20,8 @@ pub(crate) fn restart(bench: &mut Bench, rounds: &mut Rounds) {
     }
 }
 
-/// Not `log`, because Kafka's own files that start with `log-` would look like partition
-/// directories.
+/// The topic must not be named `log`: Kafka has files of its own that start with `log-`, and they
+/// would be mistaken for the topic's partition directories.
 const TOPIC: &str = "kept";
 
 fn measure_restart(bench: &Bench, system: &mut dyn System, class: Class) -> Outcome {

@@ -43,7 +43,7 @@ pub(crate) fn tier(bench: &mut Bench, rounds: &mut Rounds) {
     compare_with_floor(bench, rounds, || Ok(None));
 }
 
-/// Like `tier`, on a real S3 server that shares the load core.
+/// Like `tier`, on a real S3 server that runs on the same CPU core as the load generator.
 pub(crate) fn tier_s3(bench: &mut Bench, rounds: &mut Rounds) {
     let program = Tools::versitygw();
     compare_with_floor(bench, rounds, || {
@@ -55,7 +55,7 @@ pub(crate) fn tier_s3(bench: &mut Bench, rounds: &mut Rounds) {
     });
 }
 
-/// Measures Headwater and plain opendal, each with its own store.
+/// Measures Headwater and, as a baseline, plain opendal. Each gets its own store.
 fn compare_with_floor(
     bench: &mut Bench,
     rounds: &mut Rounds,
@@ -91,7 +91,7 @@ fn compare_with_floor(
 }
 
 /// Measures the objects and manifests written per GiB for several partition counts. Each partition
-/// fills its segments plus half of another, so that the last full one is sealed.
+/// gets at least one and a half segments of data, so that its full segment is sealed and uploaded.
 pub(crate) fn requests(bench: &mut Bench, rounds: &mut Rounds) {
     for (partitions, segment_bytes) in [(1, 128 << 20), (100, 8 << 20), (10_000, 64 << 10)] {
         let partitions = (partitions / bench.divisor()).max(1);
@@ -176,7 +176,7 @@ fn measure_tier(
 ) -> Outcome {
     let scratch = tempfile::tempdir()?;
     let headwater = start_with_backlog(scratch.path(), partitions, bytes, segment_bytes, server)?;
-    // Uploads start before the broker is ready.
+    // Measure from the start of the process, because uploads begin before the broker is ready.
     let opened = Instant::now() - headwater.broker.started_in();
     let uploaded = wait_until_tiered(&headwater)?;
     let mib = |bytes: u64| bytes as f64 / f64::from(1 << 20);
@@ -218,8 +218,8 @@ fn start_with_backlog(
     let (partitions, segment) = (partitions.to_string(), segment_bytes.to_string());
     let create = ["topic", "create", COLD, "--partitions", &partitions];
     untiered.command(&[&create[..], &["--segment-bytes", &segment]].concat())?;
-    // Use several batches per segment. A batch that is larger than a segment gets its own, which
-    // stays open.
+    // Keep batches smaller than a segment. A larger batch would get a segment of its own, which
+    // stays open and is not uploaded.
     fill(
         &untiered,
         COLD,
@@ -296,8 +296,8 @@ fn read_all(headwater: &Headwater, topic: &str) -> Result<f64> {
         .context("no rate in the report")
 }
 
-/// Runs the opendal floor on the server core, like the broker. Its reader runs on the load core,
-/// like the consumer.
+/// Runs the opendal baseline on the server core, like the broker. Its reader runs on the load
+/// generator's core, like the consumer.
 fn run_floor(floors: &Path, at_once: u64, bytes: u64, server: Option<&Versitygw>) -> Result<Value> {
     let mut floor = on_server_cpu(floors);
     floor

@@ -194,8 +194,8 @@ impl Kafka {
         })?
     }
 
-    /// Adds to a hung load's error how many records the server has. All acknowledged records are
-    /// among them.
+    /// If the load generator hung, adds the number of records that the server has stored to the
+    /// error. That number includes all acknowledged records.
     fn with_progress(&self, error: Error, topic: &str, records: Records) -> Error {
         let count = || parse_report(&self.load_unpinned("count", topic, &[])?);
         match error.is::<Hung>().then(count) {
@@ -238,8 +238,9 @@ impl Kafka {
     }
 }
 
-/// Equal to the load timeout, five times the client's default. With the default, batches expire
-/// when each partition's file is synced separately.
+/// The producer's `delivery.timeout.ms`. It equals the load timeout, which is five times the
+/// client's default. With the default, batches expire in scenarios where Kafka syncs each
+/// partition's file separately.
 const DELIVERY_TIMEOUT_MS: u128 = LOAD_TIMEOUT.as_millis();
 
 impl System for Kafka {

@@ -98,7 +98,7 @@ impl Fleet {
                 .until("the cluster settles", async || {
                     let failed = |error| format!("broker {id}: {error}");
                     let metadata = admin.metadata(&[]).await.map_err(failed)?;
-                    // Includes internal topics.
+                    // This count also covers internal topics, which the metadata response omits.
                     let moving = admin.cluster().await.map_err(failed)?.partitions_moving;
                     if moving == 0 && self.is_settled(&metadata) && is_done(&metadata) {
                         Ok(metadata)

@@ -18,7 +18,8 @@ pub(crate) enum Operation {
         kill: Option<i32>,
     },
     SetReplicationFactor(&'static str, usize),
-    /// Waits until the replicas that moved away are deleted, so that one that returns starts empty.
+    /// Waits until the replicas that moved away are deleted, so that a replica that is later moved
+    /// back starts empty.
     AwaitDeletion,
     Append(&'static str, usize),
     Drain(i32),

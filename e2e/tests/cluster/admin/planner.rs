@@ -15,7 +15,8 @@ const BROKERS_MAX: usize = 5;
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Goal {
-    /// A follower of an idle partition loses its replica, and then returns as the leader.
+    /// Removes a follower's replica of an idle partition. The follow-up goal then moves the
+    /// partition back to that broker, as its leader.
     RemoveFollower(&'static str),
     ReturnAsLeader {
         topic: &'static str,
@@ -33,8 +34,8 @@ pub(super) enum Goal {
     Kill,
 }
 
-/// The goals are shuffled and all drawn before reshuffling, so that even a short run has every kind
-/// of operation.
+/// All goals, like a deck of cards: they are shuffled, and all are drawn before the next shuffle.
+/// Even a short run thus has every kind of operation.
 pub(super) const DECK: [Goal; 12] = [
     Goal::RemoveFollower(IDLE[0]),
     Goal::RemoveFollower(IDLE[1]),

@@ -11,13 +11,14 @@ use tokio::sync::oneshot;
 
 use super::fleet::{Fleet, TIMEOUT};
 
-/// Receives records during every operation.
+/// The topic that receives records during every operation.
 pub(crate) const BUSY: &str = "default/busy";
 /// These topics receive records only from [`Records::append`].
 pub(crate) const IDLE: [&str; 2] = ["default/idle-pair", "default/idle-triple"];
 /// Name, partitions and initial replication factor.
 pub(crate) const TOPICS: [(&str, u32, i32); 3] = [(BUSY, 2, 3), (IDLE[0], 1, 2), (IDLE[1], 1, 3)];
-/// Enough that a new replica needs several fetches.
+/// Number of records initially written to each idle topic: enough that a new replica needs several
+/// fetches.
 pub(crate) const INITIAL_RECORDS: usize = 1_000;
 const PADDING_BYTES: usize = 1_000;
 /// Delay between records of the load, so that the log stays small enough to read after each step.

@@ -1,4 +1,5 @@
-//! The only member of a classic group. It speaks Kafka's protocol itself, because a client library would hide error codes.
+//! The only member of a classic consumer group. It sends Kafka protocol requests directly, because
+//! a client library would hide error codes.
 
 use std::io;
 use std::net::Ipv4Addr;
@@ -35,7 +36,8 @@ impl ClassicMember {
         ClassicMember { port, group, id }
     }
 
-    /// Joins, syncs, sends a heartbeat, commits and reads the commit back. An error is retriable, any other failure panics.
+    /// Joins, syncs, sends a heartbeat, commits and reads the commit back. Returns `Err` for a
+    /// retriable failure, and panics on any other.
     pub(super) async fn run_generation(&mut self) -> Result<(), String> {
         let stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).await;
         let stream = &mut stream.map_err(|error| error.to_string())?;
@@ -118,7 +120,7 @@ impl ClassicMember {
     }
 }
 
-/// Fails if the broker closes the connection.
+/// Sends one request and returns its response. Fails if the broker closes the connection.
 async fn call<R: Request>(
     stream: &mut TcpStream,
     version: i16,

@@ -1,6 +1,8 @@
-//! An upgrade under clients that can reach only one broker each, so that every broker forwards to every other.
+//! An upgrade while each client can reach only one broker, so that every broker forwards requests
+//! to every other.
 //!
-//! Clients retry while a leader or coordinator moves. Any other error fails the test, and so does a client without progress.
+//! Clients retry while a leader or coordinator moves. Any other error fails the test, and so does a
+//! client that makes no progress.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -20,13 +22,14 @@ use super::{FEATURE_LEVEL, feature_level_rises, feature_levels};
 use crate::admin::fleet::{Fleet, TIMEOUT, WAIT, topic};
 
 pub(super) const TOPIC: &str = "forwarded";
-/// Also the number of the topic's partitions, of which each broker leads one.
+/// Number of brokers. The topic has as many partitions, and each broker leads one.
 const BROKERS: u32 = 3;
 const GROUPS_TOPIC_PARTITIONS: u32 = 16;
 /// Rounds that each client completes after each step.
 const ROUNDS: usize = 5;
 const ROUND_PAUSE: Duration = Duration::from_millis(200);
-/// Parts of the messages that released and current brokers log for a request that they cannot decode.
+/// Substrings of the messages that old and current brokers log for a request that they cannot
+/// decode.
 const DECODE_FAILURES: [&str; 2] = ["malformed", "cannot decode"];
 
 pub(super) async fn upgrade(released: PathBuf) {
@@ -99,7 +102,8 @@ pub(super) async fn upgrade(released: PathBuf) {
     eprintln!("{} records intact", read.len());
 }
 
-/// Names of groups in the first partitions of the groups topic, whose preferred leaders differ.
+/// Returns one group name for each of the first `BROKERS` partitions of the groups topic. Those
+/// partitions have different preferred leaders, so each broker coordinates one of the groups.
 fn group_per_coordinator(prefix: &str) -> Vec<String> {
     let name_in = |partition| {
         (0..)
@@ -144,7 +148,8 @@ struct Clients {
     stopping: watch::Sender<bool>,
 }
 
-/// A client's link to the test.
+/// The handle through which a client task reports completed rounds to the test and learns when to
+/// stop.
 struct Rounds {
     completed: Arc<AtomicUsize>,
     stopping: watch::Receiver<bool>,
@@ -200,7 +205,7 @@ impl Clients {
     }
 }
 
-/// A round writes one record to each partition.
+/// Produces in rounds; each round writes one record to each partition.
 async fn produce(client: Client, broker: i32, rounds: Rounds) -> History {
     let producer = client.producer(ProducerConfig::new()).unwrap();
     let mut history = History::default();
@@ -217,7 +222,8 @@ async fn produce(client: Client, broker: i32, rounds: Rounds) -> History {
     }
 }
 
-/// A round reads a batch and commits. The member must keep its partitions, and receive each record once.
+/// Consumes in rounds; each round reads a batch and commits. The member must keep its partitions,
+/// and receive each record once.
 async fn consume(client: Client, group: String, mut rounds: Rounds) -> History {
     let builder = client
         .group(group.clone())
@@ -248,7 +254,7 @@ async fn consume(client: Client, group: String, mut rounds: Rounds) -> History {
     History::default()
 }
 
-/// A round takes a classic group through one generation.
+/// Rebalances in rounds; each round takes a classic group through one generation.
 async fn rebalance(port: u16, group: String, rounds: Rounds) -> History {
     let mut member = ClassicMember::new(port, group);
     loop {

@@ -23,7 +23,8 @@ async fn failover_works_during_an_api_server_outage() {
     let mut outage = ApiOutage::from_env();
     let kube = Kubernetes::start().await;
     let three = MultiBroker::start(&kube, "outage", "replicas: 3, service: {type: NodePort}").await;
-    // A port-forward goes through the API server. A node port does not.
+    // Connect through a node port, because a port-forward goes through the API server and would
+    // break during the outage.
     let client = connect(&kube, &node_port(&kube, "outage").await).await;
     let leader = process_of(&three.leader(&client).await);
     let (pods, restarts) = (three.pod_uids().await, kube.operator_restarts().await);
@@ -52,7 +53,7 @@ async fn failover_works_during_an_api_server_outage() {
     assert_eq!(
         kube.operator_restarts().await,
         restarts,
-        "the operator ended"
+        "the operator process exited"
     );
     pods_find_new_services(&kube).await;
     three.discard().await;
@@ -75,7 +76,8 @@ async fn produce_for(client: &Client, topic: &str, time: Duration) -> (History, 
     (history, gap)
 }
 
-/// The process of a pod's broker. Without the API server, only a signal can kill it.
+/// Returns the process id of a pod's broker. While the API server is down, the pod cannot be
+/// deleted, so the test kills the process directly.
 fn process_of(pod: &str) -> Pid {
     std::fs::read_dir("/proc")
         .unwrap()
@@ -95,8 +97,9 @@ fn process_of(pod: &str) -> Pid {
         .expect("the pod runs on this machine")
 }
 
-/// DNS and the nodes' proxies back off while the API server is down, and may learn of a new Service
-/// up to 90 seconds after it returns. Later tests depend on their Services.
+/// Waits until pods can reach a newly created Service, which later tests depend on. DNS and the
+/// nodes' proxies back off while the API server is down, and may learn of a new Service up to 90
+/// seconds after it returns.
 async fn pods_find_new_services(kube: &Kubernetes) {
     let service = "{apiVersion: v1, kind: Service, metadata: {name: after-outage}, spec: \
                    {selector: {app.kubernetes.io/instance: outage}, ports: [{port: 7650}]}}";
@@ -131,9 +134,9 @@ async fn node_port(kube: &Kubernetes, cluster: &str) -> String {
     format!("{}:{}", address.unwrap().address, port.node_port.unwrap())
 }
 
-/// Retries, because a node takes a moment to route a new Service.
+/// Connects a client, with retries, because a node takes a moment to route a new Service.
 async fn connect(kube: &Kubernetes, endpoint: &str) -> Client {
     let connect = async || Client::connect(ClientConfig::new(endpoint)).await.ok();
-    kube.eventually("the node leads to the broker", connect)
+    kube.eventually("the broker is reachable through the node port", connect)
         .await
 }

@@ -70,7 +70,8 @@ async fn a_tiered_topic_follows_its_cluster_from_one_broker_to_five_and_back() {
     );
     growth.scale(&client, 3).await;
 
-    // The one remaining broker has recovered all records from its peers and the tier.
+    // Replace the first broker's volume, then scale in to that broker. It can serve all records
+    // only if it has recovered them from its peers and the tier.
     growth.lose_volume(0).await;
     growth
         .change_topic(json!({"replicationFactor": 1, "minInSyncReplicas": null}))

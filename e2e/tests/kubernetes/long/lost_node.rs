@@ -40,7 +40,8 @@ async fn a_volume_in_a_zone_without_nodes_is_kept() {
     let (stranded, event) =
         simulate_lost_node(&three, "topology.kubernetes.io/zone", "empty").await;
     assert_eq!(event, "Warning VolumeKept");
-    // Any reconciliation after the broker is fenced would have abandoned the volume.
+    // Wait until the broker is fenced. If the operator were going to abandon the volume, any
+    // reconciliation from then on would do so.
     let is_fenced = |cluster: &Cluster| {
         cluster
             .status
@@ -59,9 +60,10 @@ async fn a_volume_in_a_zone_without_nodes_is_kept() {
     three.discard().await;
 }
 
-/// Simulates a lost node, because the test must keep its only one. Binds a volume to a label that
-/// no node has, and records that the pod ran on the node `gone`. Returns the broker, and the type
-/// and reason of the operator's event.
+/// Simulates a lost node without deleting one, because the test cluster has only one. Binds a
+/// broker's volume to a label that no node has, and patches the status to say that its pod last ran
+/// on a nonexistent node named `gone`. Returns the broker's status, and the type and reason of the
+/// operator's event.
 async fn simulate_lost_node(
     three: &MultiBroker<'_>,
     key: &str,
@@ -95,7 +97,8 @@ async fn simulate_lost_node(
     );
     let of_cluster = format!("--field-selector=involvedObject.name={name}");
     let output = r#"-o=jsonpath={range .items[*]}{.type} {.reason}{"\n"}{end}"#;
-    // Patch repeatedly, because the operator may overwrite it with an older status.
+    // Patch the status repeatedly, because the operator may overwrite the patch with an older
+    // status.
     let event = kube.eventually("the operator decides about the volume", async || {
         kubectl(&patch.split(' ').collect::<Vec<_>>());
         let events = kubectl(&["get", "events", "-n", NAMESPACE, &of_cluster, output]).text();

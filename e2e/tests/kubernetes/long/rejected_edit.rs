@@ -32,7 +32,7 @@ async fn a_lost_volume_is_replaced_while_an_edit_is_rejected() {
             Reason::TierCredentialsMissing,
         ),
     ] {
-        // These changes would be valid on their own.
+        // Add changes that would be valid on their own. They must not be applied either.
         edit["replicas"] = json!(4);
         edit["config"] = json!({"limits.connections_max": 500});
         three.patch(edit).await;

@@ -73,7 +73,7 @@ async fn brokers_spread_over_nodes_and_a_shared_node_or_zone_is_reported() {
             "{name}: {placed:?}"
         );
     };
-    // By resources alone, the large node would get all pods.
+    // The first node is much larger, so scheduling by resources alone would put all pods on it.
     let three = |zones: [Option<&'static str>; 3]| -> Vec<_> {
         zones.into_iter().zip(["1Ti", "1Gi", "1Gi"]).collect()
     };

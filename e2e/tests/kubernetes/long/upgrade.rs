@@ -46,7 +46,7 @@ async fn a_cluster_of_the_earlier_chart_is_upgraded_and_grows_with_its_data() {
 #[ignore = "needs Kubernetes and `cargo xtask image`"]
 async fn three_brokers_keep_their_image_until_a_version_rolls_them() {
     let kube = Kubernetes::start().await;
-    // The image's two tags represent two releases.
+    // The same image has two tags, which stand in for two releases.
     kube.upgrade(&["--set", &format!("image.tag={VERSION}")])
         .text();
     let three = MultiBroker::start(&kube, "rolled", "replicas: 3").await;

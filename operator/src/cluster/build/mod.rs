@@ -157,8 +157,8 @@ fn config_map(cluster: &Cluster, valid: &ValidCluster) -> ConfigMap {
     }
 }
 
-/// Builds a budget that allows evictions until `unavailable` pods are unavailable. A pod that is
-/// not ready may always be evicted.
+/// Builds a PodDisruptionBudget that allows evictions until `max_unavailable` pods are unavailable.
+/// A pod that is not ready may always be evicted.
 pub(super) fn disruption_budget(cluster: &Cluster, unavailable: i32) -> PodDisruptionBudget {
     let name = cluster.name_any();
     PodDisruptionBudget {

@@ -18,8 +18,8 @@ fn port(name: &str, number: i32) -> ServicePort {
     ServicePort {
         name: Some(name.to_owned()),
         port: number,
-        // Pods that predate the Kafka port do not declare its name, and adding it would restart
-        // them.
+        // The Kafka port is targeted by number. Pods created before that port existed do not
+        // declare its name, and adding the name to the pod template would restart them.
         target_port: Some(match number {
             KAFKA_PORT => IntOrString::Int(number),
             _ => IntOrString::String(name.to_owned()),

@@ -55,8 +55,8 @@ pub(super) fn template(cluster: &Cluster, valid: &ValidCluster) -> PodTemplateSp
         spec: Some(PodSpec {
             service_account_name: Some(valid.name.clone()),
             automount_service_account_token: Some(false),
-            // Environment variables for Services named `headwater-…` would be read as broker
-            // settings.
+            // Kubernetes would otherwise inject `HEADWATER_…` environment variables for Services
+            // named `headwater-…`, and the broker would read them as settings.
             enable_service_links: Some(false),
             security_context: Some(pod_security()),
             termination_grace_period_seconds: Some(valid.grace_seconds),
@@ -134,8 +134,8 @@ fn broker(valid: &ValidCluster, image: &ImageSpec) -> Container {
             ..SecurityContext::default()
         }),
         volume_mounts: Some(volume_mounts(valid)),
-        // Puts a failed broker's last log lines into the pod's status, from which they reach the
-        // Cluster's.
+        // Puts a failed broker's last log lines into the pod's status. The operator copies them
+        // from there into the Cluster's status.
         termination_message_policy: Some("FallbackToLogsOnError".to_owned()),
         ..Container::default()
     }

@@ -19,7 +19,8 @@ pub(super) fn constraints(cluster: &str) -> Vec<TopologySpreadConstraint> {
         .into()
 }
 
-/// Adds a preference for separate nodes. The scheduler ignores all of [`constraints`] on a node
+/// Adds a preferred anti-affinity that spreads the brokers over separate nodes. It is needed in
+/// addition to [`constraints`], because the scheduler ignores all of those constraints on a node
 /// without a zone label.
 pub(super) fn with_anti_affinity(affinity: Option<Affinity>, cluster: &str) -> Affinity {
     let mut affinity = affinity.unwrap_or_default();
@@ -42,7 +43,9 @@ fn separate_nodes(cluster: &str) -> WeightedPodAffinityTerm {
     }
 }
 
-/// Whether an older operator wrote this pod: it has the default constraints and no anti-affinity.
+/// Returns whether this pod spec was written by an operator version that did not add the
+/// anti-affinity yet. Such a spec has the default topology spread constraints but not the
+/// anti-affinity term.
 pub(in crate::cluster) fn predates_anti_affinity(pod: &PodSpec, cluster: &str) -> bool {
     let affinity = pod.affinity.iter();
     let mut preferred = affinity

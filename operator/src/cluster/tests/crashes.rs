@@ -8,7 +8,8 @@ use super::world::{World, claim_path};
 const THREE: &str = "demo-0=1@z0 demo-1=2@z1 demo-2=3@z2";
 const REPLACED: &str = "demo-0=1@z0 demo-2=3@z2 demo-1=4@z1";
 
-/// Tries every crash point and returns the final states, with that of the uninterrupted run last.
+/// Crashes the operator after each possible number of calls, and checks that a new operator
+/// converges to `members`. Returns the final states, with that of the uninterrupted run last.
 async fn crash_at_every_call(start: World, members: &str) -> Vec<World> {
     let mut final_states = Vec::new();
     for calls in 0.. {

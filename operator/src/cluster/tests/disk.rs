@@ -34,7 +34,7 @@ fn sized(size: &str) -> Cluster {
 }
 
 /// Reconciles the disk once after the desired size changed from `before` to `size`. Returns the
-/// writes, and the result for an otherwise ready Cluster.
+/// writes to the API server, and the readiness that an otherwise ready Cluster would report.
 async fn resized(
     claim: PersistentVolumeClaim,
     before: &str,
@@ -82,7 +82,7 @@ fn a_claim_is_resized_only_if_its_volume_is_too_small() {
         },
     );
     check("2Gi", "2Gi", "2048Mi", Step::Nothing);
-    // Providers round up.
+    // A volume larger than requested needs no resize. Storage providers round sizes up.
     check("1Gi", "4Gi", "1Gi", Step::Nothing);
     check("1Gi", "4Gi", "2Gi", Step::Nothing);
     // The claim was expanded externally.
@@ -96,8 +96,8 @@ fn a_claim_is_resized_only_if_its_volume_is_too_small() {
 
 #[tokio::test]
 async fn an_unfinished_expansion_is_rolled_back() {
-    // Roll back to a smaller size, or to the current capacity, which Kubernetes requires the
-    // request to exceed.
+    // Lower the request to a size above the capacity, then to the capacity itself. In the second
+    // case the request is one byte more, because Kubernetes requires it to exceed the capacity.
     for (size, requested) in [("300Gi", "300Gi"), ("200Gi", "214748364801")] {
         let (writes, readiness) = resized(claim("20Ti", "200Gi"), "20Ti", size).await;
         let storage = &writes[0]["spec"]["resources"]["requests"]["storage"];

@@ -18,7 +18,7 @@ async fn a_broken_version_stops_one_broker_and_can_be_rolled_back() {
     world.change(json!({"version": "broken"}));
     assert_settles_with_same_members(&mut world, "ImagePullFailed").await;
     assert!(!world.is_budget_open());
-    // A second container restarts meanwhile.
+    // While the first broker is down, a second broker's container restarts, so the quorum is lost.
     let status = world.objects.get_mut(&pod_path("demo-1")).unwrap()["status"].take();
     assert_settles_with_same_members(&mut world, "QuorumLost").await;
     world.objects.get_mut(&pod_path("demo-1")).unwrap()["status"] = status;

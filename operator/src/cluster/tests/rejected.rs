@@ -1,4 +1,5 @@
-//! A rejected edit leaves the last valid spec in effect. Each `settle` runs a new operator.
+//! Tests that a rejected edit leaves the last valid spec in effect. Each call to `settle` runs a
+//! new operator, so no in-memory state carries over.
 
 use serde_json::{Value, json};
 
@@ -11,8 +12,8 @@ fn unknown_setting() -> Value {
     json!({"config": {"unknown": "1"}})
 }
 
-/// Returns a world for each kind of rejection. Each rejected edit also scales in and disables node
-/// replacement.
+/// Returns a simulated cluster and the expected reason for each kind of rejected edit. Each edit
+/// also scales in and disables node replacement, so that applying it by mistake would be noticed.
 async fn rejected_worlds() -> Vec<(World, &'static str)> {
     let tier = json!({"backend": "gcs", "bucket": "b", "credentialsSecret": {"name": "absent"}});
     let invalid_label =

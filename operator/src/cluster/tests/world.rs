@@ -21,7 +21,8 @@ use crate::context::Context;
 use crate::fake;
 use crate::metrics::Metrics;
 
-/// A world that still changes after this many reconciliations is considered not to converge.
+/// Maximum number of reconciliations. If the simulated state still changes after this many, the
+/// test fails as not converging.
 const ROUNDS_MAX: usize = 60;
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -51,8 +52,8 @@ pub(super) struct World {
 /// reconciliation.
 struct Connection {
     world: Mutex<World>,
-    /// Number of calls that still get a response. The next call takes effect, but the operator
-    /// crashes.
+    /// Number of calls that still get a response. The call after those takes effect, but the
+    /// operator crashes before it sees the response.
     calls_remaining: Mutex<usize>,
     stopped: Notify,
 }
@@ -64,7 +65,8 @@ impl Connection {
         action: impl FnOnce(&mut World) -> T,
     ) -> BoxFuture<'static, T> {
         let response = action(&mut self.world.lock().unwrap());
-        // A crash after a read leaves the same state as a crash after the preceding write.
+        // Reads are not crash points by default, because a crash after a read leaves the same state
+        // as a crash after the preceding write.
         let is_counted = writes || std::env::var_os("HEADWATER_EXHAUSTIVE").is_some();
         let mut remaining = self.calls_remaining.lock().unwrap();
         if is_counted && *remaining == 0 {

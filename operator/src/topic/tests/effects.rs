@@ -1,4 +1,4 @@
-//! A change's effect on records is announced before the change is requested.
+//! Tests that an event describes a change's effect on records before the change is requested.
 
 use std::sync::{Arc, Mutex};
 

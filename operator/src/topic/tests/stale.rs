@@ -1,4 +1,4 @@
-//! The operator's cache may be stale, so it acts on the latest resource.
+//! Tests that the operator acts on the latest resource, because its cache may be stale.
 
 use headwater_crds::{Topic, TopicStatus};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -35,7 +35,8 @@ async fn a_deleted_or_recreated_resource_is_not_reconciled() {
         let objects = stored.map(|topic| (PATH.to_owned(), json!(topic)));
         let (context, log) = context(objects.into_iter().collect());
         reconcile_once(&topic(""), &context).await.unwrap();
-        // A reconciliation writes a status, because the Cluster's namespace is not managed.
+        // Any reconciliation is visible as a status write, which reports that the Cluster's
+        // namespace is not managed.
         assert_eq!(!log.writes().is_empty(), acts);
     }
 }

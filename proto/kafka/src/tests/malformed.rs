@@ -16,7 +16,7 @@ fn every_version() -> impl Iterator<Item = (ApiKey, i16)> {
 
 #[test]
 fn truncated_request_is_rejected_with_a_position() {
-    // Lists, strings and optional values of all sizes.
+    // These bytes make the generator produce lists, strings and optional values of all sizes.
     let entropy: Vec<u8> = (0..200).map(|at| 61 + (at * 13 % 150) as u8).collect();
     for (api, version) in every_version() {
         let body = generate_request(api, version, &entropy);

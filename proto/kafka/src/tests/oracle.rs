@@ -56,13 +56,15 @@ pub(super) fn encode_body(api: ApiKey, version: i16, message: &mut dyn Field) ->
     Bytes::from(parts.concat()).slice(4..)
 }
 
-/// Asserts that both have the same field names and values in the same order. The reference type
-/// also has fields of other versions in between, and uses an empty list where a field missing from
-/// a version is null here.
+/// Asserts that every field of `ours` appears in `reference` with the same name and value, and in
+/// the same order.
+///
+/// `reference` may have additional fields, which belong to other versions. Null fields of `ours`
+/// are skipped, because `reference` uses an empty list for a field that the version lacks.
 fn assert_same_fields(ours: &impl Debug, reference: &impl Debug) {
     let (ours, reference) = (format!("{ours:#?}"), format!("{reference:#?}"));
-    // The `Requested` prefix only distinguishes request structs from response structs of the same
-    // name.
+    // Some of our request structs have a `Requested` prefix, only to distinguish them from response
+    // structs of the same name. The reference types do not.
     let ours = ours.replace("Requested", "");
     let mut rest = reference.lines();
     for line in ours.lines().filter(|line| !line.ends_with(": None,")) {

@@ -49,7 +49,7 @@ fuzz_target!(|input: (Codec, Vec<Input>)| {
     let mut builder = BatchBuilder::new(codec);
     let mut kept = Vec::new();
     for record in inputs.into_iter().map(Record::from) {
-        // Rejected if its timestamp is too far from the first record's.
+        // `push` rejects a record whose timestamp is too far from the first record's.
         if builder.push(&record).is_ok() {
             kept.push(record);
         }

@@ -117,8 +117,8 @@ fn the_java_client_reads_our_batches() {
     );
 }
 
-/// Writes the committed records as our own batches, covering all header fields that this crate
-/// writes.
+/// Encodes the records of the checked-in test vectors with this crate and writes the batches to
+/// `dir`. The batches cover all header fields that this crate writes.
 fn write_own_batches(dir: &Path) {
     let mut ours = Vectors::load(&Vectors::committed_dir());
     ours.made_by = "headwater-record".to_owned();

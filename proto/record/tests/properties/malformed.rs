@@ -106,8 +106,8 @@ fn every_truncation_is_rejected() {
                 "{codec} {size}"
             );
             if size >= BatchHeader::SIZE_BYTES {
-                // The truncation may remove only a codec's end mark or checksum, after the last
-                // record.
+                // Decoding may still succeed with all 4 records, if the truncation removed only the
+                // codec's end marker or checksum after the last record.
                 let resealed = decode_with_valid_crc(batch.bytes()[..size].to_vec());
                 assert!(matches!(resealed, Err(_) | Ok(4)), "{codec} {size}");
             }

@@ -1,5 +1,5 @@
-//! Uses the `kafka-protocol` crate as an oracle. It keeps headers in a map, so names do not repeat
-//! here; Apache's own client covers that case.
+//! Uses the `kafka-protocol` crate as an oracle. That crate keeps record headers in a map, so these
+//! tests avoid duplicate header names. The tests against Apache's Java client cover duplicates.
 
 use bytes::{Bytes, BytesMut};
 use headwater_record::{Batch, Compression, Header, ProducerIdentity, Record};

@@ -10,7 +10,8 @@ use serde_json::{Map, Value, json};
 /// An object whose schema Kubernetes defines and validates.
 type Object = Map<String, Value>;
 
-/// Matches a log level or directives. Any other word would silence the operator.
+/// Matches a log level, or a list of per-module directives. Any other word would be parsed as a
+/// module name and turn off all other logging.
 const LOG_LEVEL: &str =
     "^([Oo]ff|[Ee]rror|[Ww]arn|[Ii]nfo|[Dd]ebug|[Tt]race|OFF|ERROR|WARN|INFO|DEBUG|TRACE|.*=.*)$";
 

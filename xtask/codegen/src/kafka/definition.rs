@@ -78,7 +78,8 @@ impl Definition {
         Ok(definition)
     }
 
-    /// A request shares its module with the response, so its structs of the same name get the prefix `Requested`.
+    /// Prefixes the name of each request struct with `Requested` if the response has a struct of
+    /// the same name. Both are generated into one module, so the names would collide.
     pub(super) fn rename_structs_shared_with(&mut self, response: &Definition) {
         rename_shared(&mut self.fields, &response.fields);
     }

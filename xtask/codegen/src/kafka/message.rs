@@ -45,7 +45,8 @@ pub(super) fn module(versions: Versions, definitions: &[&Definition]) -> Result<
     Ok(code + &structs)
 }
 
-/// Writes a struct that exists in the versions `present`, followed by the structs of its fields.
+/// Writes a struct, followed by the structs of its fields. `struct_versions` are the versions in
+/// which the struct exists.
 fn write_struct(
     code: &mut String,
     name: &str,

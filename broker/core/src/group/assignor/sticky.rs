@@ -23,9 +23,10 @@ struct MemberPartitions {
     partitions: BTreeMap<usize, Vec<u32>>,
 }
 
-/// Keeps current owners and gives unowned partitions to the least loaded subscriber. Then moves
-/// single partitions off the most loaded members while that improves the balance. An assignment
-/// that is already balanced does not change.
+/// Assigns partitions in three passes. First, each partition stays with its current owner if that
+/// member still subscribes to the topic. Second, each remaining partition goes to the least loaded
+/// subscriber. Third, partitions move one at a time away from the most loaded members for as long
+/// as that improves the balance. An assignment that is already balanced does not change.
 pub(super) fn assign(topics: &[SubscribedTopic], current: &TargetAssignment) -> TargetAssignment {
     let mut builder = AssignmentBuilder::new(topics);
     let mut unassigned = Vec::new();
@@ -102,8 +103,9 @@ impl AssignmentBuilder<'_> {
         *least_loaded.expect("a topic has at least one subscriber")
     }
 
-    /// Moves one partition from the most loaded member possible to a subscriber with at least two
-    /// fewer. Returns `false` if there is no such move.
+    /// Moves one partition to a subscriber of its topic that has at least two partitions fewer than
+    /// the current owner. The most loaded owners are tried first. Returns `false` if there is no
+    /// such move.
     fn move_one(&mut self) -> bool {
         let least = self.by_load.first().map_or(0, |(load, _)| *load);
         let candidates = self

@@ -21,7 +21,7 @@ impl Coordinator {
         offsets: Vec<(PartitionKey, CommittedOffset)>,
     ) -> Result<Response, Rejection> {
         match self.renew_classic_session(key, caller) {
-            Err(_) if planted::instead(Bug::ClassicCommitUnchecked, false, true) => {}
+            Err(_) if planted::substitute(Bug::ClassicCommitUnchecked, false, true) => {}
             Ok(Phase::Completing) => {
                 return Err(Rejection::RebalanceInProgress { group: key.clone() });
             }

@@ -6,7 +6,8 @@ use crate::group::description::{
 };
 
 impl ClassicGroup {
-    /// Adds the classic state to `summary`, which describes the group as if it had no members.
+    /// Completes `summary` with the state and member count of this classic group. The caller builds
+    /// `summary` from the protocol-independent state, which does not include classic members.
     pub(in crate::group) fn summary(&self, summary: GroupSummary) -> GroupSummary {
         let state = match self.phase {
             _ if self.members.is_empty() => return summary,

@@ -29,7 +29,7 @@ pub(in crate::group) struct GenerationMember {
     pub(in crate::group) assigned: MemberAssignment,
 }
 
-/// The protocol-independent properties of a member.
+/// The properties of a member that do not depend on the selected assignment protocol.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(in crate::group) struct MemberProfile {
     pub(in crate::group) instance: Option<InstanceId>,

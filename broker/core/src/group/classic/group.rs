@@ -17,8 +17,8 @@ pub(in crate::group) enum Phase {
     Preparing {
         /// Deadline of the join phase. Members that have not joined by then are left out.
         deadline_ms: u64,
-        /// Set only in the initial rebalance, in which each new member extends `deadline_ms`: the
-        /// limit of those extensions.
+        /// Upper limit for `deadline_ms`. Set only in the group's initial rebalance, in which each
+        /// new member extends `deadline_ms`.
         initial_deadline_ms: Option<u64>,
     },
     /// Waiting for the leader's assignment.
@@ -41,7 +41,7 @@ pub(in crate::group) struct ClassicGroup {
     pub(in crate::group) members: BTreeMap<MemberId, Member>,
     /// Ids issued to members that have not yet joined with them, and their monotonic expiry times.
     pub(super) pending_members: BTreeMap<MemberId, u64>,
-    /// The memory that the coordinator has accounted to this group.
+    /// The size of this group as last added to the memory total of all classic groups.
     pub(super) accounted_bytes: usize,
 }
 
@@ -52,12 +52,13 @@ pub(in crate::group) struct Member {
     pub(super) assigned: MemberAssignment,
     /// The member's pending join or sync request.
     pub(super) pending_request: Option<Ticket>,
-    /// Whether the id has been sent to the client.
+    /// Whether the member id has been sent to the client.
     pub(super) id_delivered: bool,
     /// Monotonic time of the last heartbeat or other request.
     pub(super) last_heartbeat_ms: u64,
-    /// Monotonic time at which the member is removed despite heartbeats, because it has not synced
-    /// or never received its id.
+    /// Monotonic time at which the member is removed even if it keeps sending heartbeats. Set while
+    /// a member of a new generation has not yet sent its sync request, and when a join is cancelled
+    /// before the client has received its member id.
     pub(super) evict_at_ms: Option<u64>,
 }
 
@@ -114,7 +115,8 @@ impl Member {
         Some(session_end_ms.min(self.evict_at_ms.unwrap_or(u64::MAX)))
     }
 
-    /// Approximate size of the profile plus the largest protocol metadata.
+    /// Approximate size of the member's properties plus the largest metadata of any of its
+    /// protocols.
     pub(super) fn metadata_bytes(&self) -> usize {
         let protocols = self.protocols.iter();
         let longest = protocols.map(|protocol| protocol.metadata.len()).max();

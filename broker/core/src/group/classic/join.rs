@@ -17,7 +17,7 @@ use crate::replica::Ticket;
 enum JoinKind {
     New,
     Known(MemberId),
-    /// Replaces this static member, which has the same instance id.
+    /// The new member replaces the given static member, which has the same instance id.
     Replaces(MemberId),
 }
 
@@ -107,7 +107,8 @@ impl Coordinator {
                 let has_missed_response = match group.phase {
                     Phase::Preparing { .. } => false,
                     Phase::Completing => same_protocols,
-                    // A leader rejoins to trigger a new assignment, because topics have changed.
+                    // In a stable group, the leader rejoins to trigger a new assignment after
+                    // topics have changed. Its join is therefore never treated as a retry.
                     Phase::Stable => same_protocols && !group.leads(&id),
                 };
                 if has_missed_response {
@@ -198,8 +199,9 @@ impl Coordinator {
         self.park_request(key, group, &id, ticket);
     }
 
-    /// Replaces the static member with the same instance id. The new member inherits the
-    /// assignment, and no rebalance starts if its subscription and the protocol are unchanged.
+    /// Replaces the static member that has the same instance id. The new member inherits the old
+    /// member's assignment. No rebalance starts if the group is stable and neither the subscription
+    /// nor the selected protocol changes.
     fn replace_static_member(
         &mut self,
         key: &GroupKey,
@@ -238,8 +240,9 @@ impl Coordinator {
             let mut joined = group.join_response(&id);
             joined.skip_assignment = leads && can_skip_assignment;
             if leads && !can_skip_assignment {
-                // The client must not compute a new assignment, so hide from it that it is the
-                // leader.
+                // The leader must not compute a new assignment, but this client does not understand
+                // `skip_assignment`. Report the old member id as the leader, so that the client
+                // acts as a follower.
                 joined.leader = old;
                 joined.members.clear();
             }
@@ -251,8 +254,8 @@ impl Coordinator {
         None
     }
 
-    /// Parks a member's join or sync until it can be completed. An earlier pending request came
-    /// from a connection that has since closed, and is rejected.
+    /// Holds a member's join or sync request until the response is ready. If the member already has
+    /// a pending request, that one came from a connection that has since closed, and is rejected.
     pub(super) fn park_request(
         &mut self,
         key: &GroupKey,

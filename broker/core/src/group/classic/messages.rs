@@ -25,7 +25,7 @@ pub enum Request {
     /// joined, which may take minutes.
     Join {
         join: Box<Join>,
-        /// A never-used id, assigned to the member if it needs one.
+        /// A newly generated member id, which is assigned to the member if it needs one.
         new_id: MemberId,
     },
     /// Fetches the member's assignment. The leader also submits all assignments. The
@@ -47,8 +47,8 @@ pub enum Request {
 pub struct Join {
     /// `None` until the coordinator has assigned an id.
     pub member: Option<MemberId>,
-    /// Instance id of a static member. The member replaces the previous holder of the id and
-    /// inherits its assignment immediately.
+    /// Instance id of a static member. The joining member replaces any existing member with the
+    /// same instance id, and immediately inherits that member's assignment.
     pub instance: Option<InstanceId>,
     /// Used only to describe the group.
     pub client: Client,
@@ -62,8 +62,8 @@ pub struct Join {
     pub protocols: Vec<Protocol>,
     /// The topics in the member's metadata, as far as it could be decoded.
     pub subscription: Subscription,
-    /// A new dynamic member first receives an id and must rejoin with it. A client that misses its
-    /// first response thus leaves no orphaned member behind.
+    /// If set, a new dynamic member first receives only a member id and must rejoin with it. A
+    /// client that misses the first response therefore leaves no orphaned member in the group.
     pub require_known_member_id: bool,
     /// Whether the client understands [`Joined::skip_assignment`].
     pub can_skip_assignment: bool,

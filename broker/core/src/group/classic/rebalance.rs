@@ -80,7 +80,7 @@ impl Coordinator {
         let now_ms = self.context.now.monotonic_ms;
         // Persist the epoch before any member sees it, so that no later coordinator reuses it.
         let epoch = self.epoch(key).next();
-        if planted::instead(Bug::ClassicGenerationUnwritten, true, false) {
+        if planted::substitute(Bug::ClassicGenerationUnwritten, true, false) {
             self.write(key, Change::group(GroupKind::Classic, epoch, None));
         }
         group.epoch = epoch;

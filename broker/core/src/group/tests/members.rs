@@ -29,7 +29,7 @@ fn a_partition_moves_only_after_its_owner_releases_it() {
     let mut harness = Harness::new(&[("orders", 4)]);
     let mut first = Consumer::join(&mut harness, GROUP, join("a", &["orders"]));
     assert_eq!(first.assigned.len(), 4);
-    assert!(!first.heartbeat(&mut harness), "nothing is new");
+    assert!(!first.heartbeat(&mut harness), "the assignment is unchanged");
 
     let mut second = Consumer::join(&mut harness, GROUP, join("b", &["orders"]));
     assert_eq!(second.assigned, []);
@@ -42,7 +42,8 @@ fn a_partition_moves_only_after_its_owner_releases_it() {
         GroupState::Reconciling
     );
 
-    // The response with the new assignment is lost. The member retries and has released nothing.
+    // Simulate the loss of the response with the new assignment. The member retries the heartbeat
+    // without having released any partition.
     let before = first.clone();
     assert!(first.heartbeat(&mut harness));
     assert_eq!(first.assigned.len(), 2);
@@ -53,7 +54,7 @@ fn a_partition_moves_only_after_its_owner_releases_it() {
         "the first has the revocation but may still be consuming"
     );
 
-    assert!(!first.heartbeat(&mut harness), "now it confirms");
+    assert!(!first.heartbeat(&mut harness), "this heartbeat acknowledges the revocation");
     assert!(second.heartbeat(&mut harness));
     assert_eq!(
         (
@@ -112,7 +113,7 @@ fn partitions_of_departed_and_expired_members_are_reassigned() {
         harness.advance(1_000);
         first.heartbeat(&mut harness);
     }
-    assert_eq!(first.assigned.len(), 3, "the other has a second left");
+    assert_eq!(first.assigned.len(), 3, "the other member's session has one second left");
     harness.advance(1_000);
     assert!(first.heartbeat(&mut harness));
     assert_eq!(first.assigned.len(), 6);
@@ -150,7 +151,7 @@ fn a_member_that_releases_nothing_is_removed_after_the_rebalance_timeout() {
     let slow = Consumer::join(&mut harness, GROUP, join("slow", &["orders"]));
     let mut other = Consumer::join(&mut harness, GROUP, join("other", &["orders"]));
     for second in 0..30 {
-        // It sends heartbeats but stays at its first assignment.
+        // The slow member sends heartbeats, but never acknowledges an assignment after its first.
         assert!(slow.clone().heartbeat(&mut harness), "after {second} s");
         other.heartbeat(&mut harness);
         assert_eq!(other.assigned, []);

@@ -1,4 +1,4 @@
-//! The memory limit rejects growth and nothing else.
+//! The memory limit rejects only requests that would increase memory use.
 
 use crate::group::testing::{Consumer, Harness, join, offset, partition};
 use crate::group::*;

@@ -1,4 +1,4 @@
-//! The persisted form: round trips, frozen bytes, hostile bytes.
+//! The persisted form of group records: round trips, golden bytes and malformed input.
 
 use std::collections::BTreeSet;
 
@@ -53,7 +53,7 @@ fn membership() -> impl Strategy<Value = Membership> {
         })
 }
 
-/// A generation with one member that has these bytes.
+/// Builds a generation with one member, which has `bytes` as both its metadata and its assignment.
 fn generation(epoch: u64, bytes: Vec<u8>, partitions: BTreeSet<(u128, u32)>) -> Change {
     let id = || MemberId::new("m").unwrap();
     let partitions = partitions.into_iter();

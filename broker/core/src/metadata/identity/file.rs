@@ -8,8 +8,9 @@ use crate::ids::{BrokerId, ClusterId, IncarnationId, StorageId};
 use crate::limits::{BOOT_ID_BYTES_MAX, INCARNATIONS_MAX};
 use crate::pb::metadata as pb;
 
-/// Size of the header before the message: magic, format version (u32), message length (u32), and
-/// CRC-32C (u32) of everything else. Little-endian.
+/// Size of the header that precedes the message. The header holds the magic bytes, the format
+/// version (u32), the message length (u32), and a CRC-32C (u32) of the other header fields and the
+/// message. Integers are little-endian.
 const HEADER_BYTES: usize = 20;
 /// The version that this build writes, and the newest it can read.
 pub(super) const FORMAT_VERSION: u32 = 1;

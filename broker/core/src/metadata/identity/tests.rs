@@ -32,7 +32,7 @@ fn new(disk: &SimDisk) -> Identity {
     Identity::open(Arc::new(disk.clone()), STORAGE, BOOT).unwrap()
 }
 
-/// A directory whose broker 1 is running under incarnation 1.
+/// Creates the identity of a data directory in which broker 1 is running under incarnation 1.
 fn running(disk: &SimDisk) -> Identity {
     let mut identity = new(disk);
     identity.bind_cluster(CLUSTER).unwrap();
@@ -366,7 +366,7 @@ fn nothing_is_retried_after_a_failed_sync() {
         (SimOp::Rename, true, false),
         (SimOp::Sync, true, true),
         (SimOp::SyncDir, true, true),
-        // Neither is running out of file descriptors.
+        // Running out of file descriptors is not fatal either.
         (SimOp::Open, false, false),
     ];
     for (op, full, is_fatal) in failing {
@@ -383,6 +383,6 @@ fn nothing_is_retried_after_a_failed_sync() {
             again.unwrap();
         }
         let clean = identity.mark_clean(0);
-        assert_eq!(clean.is_err(), is_fatal, "{op:?}: nor does it stop cleanly");
+        assert_eq!(clean.is_err(), is_fatal, "{op:?}: a clean shutdown must not be recorded after a fatal error");
     }
 }

@@ -8,8 +8,9 @@ use crate::metadata::entities::{AdminState, Broker, Partition, Topic};
 use crate::metadata::rejected::Rejected;
 
 impl Image {
-    /// A drained broker transfers the leaderships that others can take. An undrained broker regains
-    /// its preferred leaderships.
+    /// Sets a broker's admin state and re-elects the leaders of its partitions. A drained broker
+    /// gives up the leadership of every partition that another replica can lead. An undrained
+    /// broker again leads the partitions for which it is the preferred replica.
     pub(super) fn set_admin_state(
         &mut self,
         broker: BrokerId,

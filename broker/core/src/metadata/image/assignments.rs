@@ -8,8 +8,8 @@ use crate::metadata::entities::{AdminState, Partition};
 use crate::metadata::rejected::Rejected;
 
 impl Image {
-    /// Validates the replicas of one partition. A broker that is being decommissioned may appear
-    /// only if it is in `current`.
+    /// Validates the replicas requested for one partition. A broker that is being decommissioned
+    /// may be listed only if it is in `current`, the partition's existing replicas.
     pub(super) fn check_assignment(
         &self,
         replicas: &[BrokerId],
@@ -41,8 +41,9 @@ impl Image {
         Ok(())
     }
 
-    /// Creates `count` partitions on the given brokers. Each replica count must be one of
-    /// `factors`: the topic's replication factor, or the replica count of its first partition.
+    /// Creates `count` partitions with the given replicas. The length of each assignment must equal
+    /// one of `factors`, which holds the topic's replication factor and the replica count of its
+    /// first partition.
     pub(super) fn assign(
         &self,
         assignments: &[Vec<BrokerId>],

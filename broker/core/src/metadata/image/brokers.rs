@@ -189,8 +189,8 @@ impl Image {
         }
     }
 
-    /// Checks that the first broker can hold all partitions without replicas, see
-    /// [`Image::restored`].
+    /// Checks that the first broker to register can hold all partitions that have no replicas yet.
+    /// Only an image restored from a tier has such partitions, see [`Image::restored`].
     fn check_orphans(&self) -> Result<(), Rejected> {
         let partitions = self.all_topics().map(|topic| topic.partitions.len());
         if self.brokers.is_empty() && partitions.sum::<usize>() > BROKER_PARTITIONS_MAX {
@@ -228,8 +228,8 @@ impl Image {
         }
     }
 
-    /// Bumps the leader epoch of the broker's partitions, because an epoch must not outlive its
-    /// process.
+    /// Bumps the leader epoch of the partitions that the broker leads, so that a restarted broker
+    /// never writes under a leader epoch that its previous process used.
     fn raise_leader_epochs(
         &mut self,
         broker: BrokerId,
@@ -309,7 +309,7 @@ fn check_addresses(addresses: &BTreeMap<String, String>) -> Result<(), Rejected>
     Ok(())
 }
 
-/// An IPv6 address must be in brackets.
+/// Whether `text` has the form `host:port`. An IPv6 address must be in brackets.
 fn is_host_and_port(text: &str) -> bool {
     let Some((host, port)) = text.rsplit_once(':') else {
         return false;

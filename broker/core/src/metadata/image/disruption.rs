@@ -9,7 +9,8 @@ use crate::metadata::entities::{DisruptionToken, Partition};
 use crate::metadata::rejected::Rejected;
 
 impl Image {
-    /// Returns the permission to stop that a broker holds, if any. It may have expired.
+    /// Returns the disruption token, which permits one broker to stop, if a broker holds it. The
+    /// token may have expired.
     pub fn disruption_token(&self) -> Option<DisruptionToken> {
         self.disruption_token
     }
@@ -57,7 +58,8 @@ impl Image {
         {
             return Some(format!("broker {} is about to stop", token.broker));
         }
-        // This also protects the majority of three or five voters, whichever brokers they are.
+        // Only one broker may be down at a time. This also preserves the Raft majority with three
+        // or five voters, whichever brokers are the voters.
         if let Some(down) = self
             .brokers()
             .find(|other| other.fenced && other.id != broker)
@@ -67,9 +69,12 @@ impl Image {
         self.partition_at_risk(|member| *member == broker)
     }
 
-    /// Describes a partition whose ISR would be too small without a broker that matches `is_stopping`. A
-    /// topic that requires all its replicas pauses at every restart anyway, so only its other
-    /// replicas must be in sync.
+    /// Returns a description of a partition whose ISR would fall below its minimum size if a broker
+    /// that matches `is_stopping` stopped.
+    ///
+    /// The minimum is capped at the replica count minus one. A topic that requires all its replicas
+    /// to be in sync is unavailable during any restart, so without the cap no broker could ever
+    /// stop.
     fn partition_at_risk(&self, is_stopping: impl Fn(&BrokerId) -> bool) -> Option<String> {
         self.all_topics().find_map(|topic| {
             let needed = |partition: &Partition| {

@@ -45,8 +45,8 @@ impl Image {
         }
     }
 
-    /// Returns the partitions whose preferred replica could lead but does not, excluding those
-    /// being reassigned.
+    /// Returns the partitions whose preferred replica could be the leader but is not, excluding
+    /// those being reassigned.
     pub fn displaced_leaders(&self) -> impl Iterator<Item = (PartitionKey, &Partition)> {
         let live = self.live_brokers();
         self.all_partitions().filter(move |(_, partition)| {
@@ -65,13 +65,14 @@ impl Image {
         let live = self.live_brokers_with_load();
         self.change_partitions_of(broker, |partition, settings| {
             partition.elect(&live, settings);
-            // Bump unconditionally: a pending ISR change may rest on the broker's previous state.
+            // Bump the partition epoch even if nothing changed. This invalidates pending ISR
+            // changes, which may be based on the broker's previous fenced state.
             partition.epoch += 1;
         });
     }
 
-    /// Records the writes that a restarted broker lost, either in all its partitions or only in
-    /// those that acknowledge before syncing.
+    /// Records that a restarted broker may have lost writes. Depending on `lost`, this affects none
+    /// of its partitions, only those that acknowledge writes before fsync, or all of them.
     pub(super) fn record_lost_writes(&mut self, broker: BrokerId, lost: LostWrites) {
         self.change_partitions_of(broker, |partition, settings| {
             if let Some(end) = partition.last_known.get_mut(&broker) {
@@ -88,8 +89,8 @@ impl Image {
         });
     }
 
-    /// Clears `last_known` for the partitions that a running broker leads. It has all committed
-    /// records, so the other replicas' losses no longer matter.
+    /// Clears `last_known` for the partitions that a running broker leads. The leader has all
+    /// committed records, so it no longer matters which other replicas lost writes.
     pub(super) fn clear_last_known(&mut self, leader: BrokerId) {
         let has_last_known = |partition: &Partition| {
             partition.leader == Some(leader) && !partition.last_known.is_empty()
@@ -177,9 +178,14 @@ impl Partition {
         }
     }
 
-    /// Removes brokers that are not live from the ISR, unless none would remain, and elects a new
-    /// leader if needed: the best in-sync replica, else the best eligible one, else the one with
-    /// the longest log if all may have lost records.
+    /// Updates the ISR and elects a new leader if needed.
+    ///
+    /// Brokers that are not live are removed from the ISR, unless no replica can lead. The new
+    /// leader is, in order of preference:
+    ///
+    /// 1. the best-ranked in-sync replica;
+    /// 2. the best-ranked eligible replica;
+    /// 3. the replica with the longest log, if every replica may have lost records.
     ///
     /// A drained or impaired broker leads only if no other can.
     pub(super) fn elect(&mut self, live: &LiveBrokers, settings: ElectionSettings) {
@@ -214,13 +220,14 @@ impl Partition {
         self.drop_impaired(live, settings.min_in_sync);
         if let Some(leader) = leader {
             self.last_known.remove(&leader);
-            // Logs may be truncated or extended from now on, so the reported ends are stale.
+            // Now that there is a leader, the replicas may truncate or extend their logs, so the
+            // log ends they reported are stale.
             self.last_known.values_mut().for_each(|end| *end = None);
         }
     }
 
-    /// Returns the best-ranked live candidate. Ties go to the preferred replica, then to the one
-    /// with the fewest leaderships, then to the first.
+    /// Returns the best-ranked live candidate. Ties go to the preferred replica, then to the broker
+    /// that leads the fewest partitions, then to the first in the replica list.
     pub(super) fn best_candidate(
         &self,
         candidates: &[BrokerId],
@@ -239,7 +246,8 @@ impl Partition {
     fn set_leader(&mut self, leader: Option<BrokerId>) -> bool {
         let changed = leader != self.leader;
         self.leader = leader;
-        // An offline replica leads only as a last resort, after which no better copy exists.
+        // An offline replica is elected only as a last resort. There is then no better copy of the
+        // data, so it no longer counts as offline.
         self.offline.retain(|id| Some(*id) != leader);
         self.leader_epoch.0 += u32::from(changed);
         changed
@@ -279,11 +287,16 @@ impl Partition {
         }
     }
 
-    /// Returns the replicas with the longest logs, if none is known to have all committed records.
-    /// With durability `fsync` that state means a disk fault, and an operator must decide.
+    /// Returns the replicas with the longest logs, as candidates when no replica is known to have
+    /// all committed records.
+    ///
+    /// The result is empty until every awaited replica has reported its log end. It is also empty
+    /// with durability `fsync`: there, losing committed records implies a disk fault, so an
+    /// operator must choose the leader.
     fn longest_logs(&self, live: &LiveBrokers, durability: Durability) -> Vec<BrokerId> {
         let any_complete = !self.isr.is_empty() || !self.eligible.is_empty();
-        // A live replica may have kept more, even though it was not in sync.
+        // Also wait for live replicas that were not in sync: they may hold more records than the
+        // in-sync replicas kept after their loss.
         let live_replicas = self
             .replicas
             .iter()
@@ -304,8 +317,11 @@ impl Partition {
             .collect()
     }
 
-    /// Replaces the ISR. While it is below the minimum size nothing can be committed, so replicas
-    /// that leave it become eligible, and eligible ones remain so.
+    /// Replaces the ISR and updates the eligible replicas.
+    ///
+    /// While the ISR is below its minimum size, nothing can be committed. Replicas that leave the
+    /// ISR in that state therefore still have all committed records and become eligible for
+    /// leadership, and those already eligible remain so.
     pub(in crate::metadata) fn set_in_sync(
         &mut self,
         mut members: Vec<BrokerId>,

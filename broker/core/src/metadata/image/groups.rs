@@ -75,12 +75,14 @@ impl Image {
     }
 }
 
-/// Sets every setting explicitly, so that none follows the topic defaults. The minimum ISR has no
-/// such default and may stay unset.
+/// Returns the configuration of the groups topic. Every setting is explicit, so that changes to the
+/// topic defaults do not affect it. Only the minimum ISR may stay unset, because the topic defaults
+/// do not include it.
 fn config(min_in_sync_replicas: Option<u32>) -> TopicConfig {
     const HOUR_MS: u64 = 60 * 60 * 1_000;
     TopicConfig {
-        // The coordinator itself deletes the records it has rewritten.
+        // No retention: the coordinator itself deletes old records once it has rewritten the state
+        // they hold.
         retention_ms: Some(Retention::Unbounded),
         retention_bytes: Some(Retention::Unbounded),
         cleanup_policy: Some(CleanupPolicy::Delete),

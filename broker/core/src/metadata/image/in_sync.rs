@@ -112,16 +112,20 @@ impl Image {
                 partition.last_known.clear();
             }
         }
-        // A drained leader yields to the first replica that can take over.
+        // If the leader is drained, this transfers leadership as soon as the ISR has a replica that
+        // can take over.
         partition.elect(live, settings);
-        // Bump even if the ISR is unchanged: the leader waits for the new epoch as its response.
+        // Bump the partition epoch even if the ISR is unchanged. The leader learns that its request
+        // was processed by seeing the new epoch.
         partition.epoch += 1;
         topic.update_default_min_in_sync();
     }
 }
 
 impl Partition {
-    /// Records no loss, so every replica keeps what it knows to be committed.
+    /// Removes a resigning leader from the ISR. If no in-sync or eligible replica remains,
+    /// `follower` becomes the ISR. No data loss is recorded, so no replica truncates records that
+    /// it knows to be committed.
     fn resign(&mut self, leader: BrokerId, follower: BrokerId) {
         self.isr.retain(|member| *member != leader);
         if self.isr.is_empty() && self.eligible.is_empty() {

@@ -27,14 +27,15 @@ impl Image {
         let live = self.live_brokers_with_load();
         self.change_partitions_of(broker.broker, |partition, settings| {
             partition.elect(&live, settings);
-            // Invalidates pending ISR changes: leaders stop tracking an impaired follower, so none
-            // may add it.
+            // Invalidate pending ISR changes. Leaders stop tracking the progress of an impaired
+            // follower, so a change that was already in flight must not add it to the ISR.
             partition.epoch += 1;
         });
         Ok(Applied::ImpairmentSet)
     }
 
-    /// Whether [`crate::metadata::Command::ReclaimLeadership`] would move a leadership to this broker.
+    /// Whether [`crate::metadata::Command::ReclaimLeadership`] would make this broker the leader of
+    /// any partition.
     pub fn can_reclaim_leadership(&self, broker: BrokerId) -> bool {
         let live = self.live_brokers();
         self.all_topics().any(|topic| {
@@ -67,9 +68,11 @@ impl Image {
 }
 
 impl Partition {
-    /// Whether leadership should return to `broker`. It does not move below the minimum ISR, where
-    /// a new leader could not serve reads, or while a replica catches up, which must not happen
-    /// under a damaged preferred replica.
+    /// Whether leadership should return to `broker` as the preferred replica.
+    ///
+    /// Leadership does not move while the ISR is below its minimum size, because a new leader could
+    /// not serve reads. It also does not move while a replica is catching up, because the preferred
+    /// replica may be damaged and must not become the source of that copy.
     pub(super) fn should_return_to(
         &self,
         broker: BrokerId,
@@ -99,8 +102,11 @@ impl Partition {
         });
     }
 
-    /// No follower can catch up with a leader that cannot replicate. A healthy eligible replica
-    /// then restarts the ISR: it has all committed records, because nothing is committed below the
+    /// Replaces the ISR with a healthy eligible replica if the ISR is below its minimum size and
+    /// all its members are unable to replicate.
+    ///
+    /// No follower can catch up with such a leader, so the ISR would never grow again. The eligible
+    /// replica has all committed records, because nothing is committed while the ISR is below its
     /// minimum size.
     pub(super) fn restart_isr_if_stuck(&mut self, live: &LiveBrokers, settings: ElectionSettings) {
         let is_stuck = |id: &BrokerId| live.impairment(*id) == Some(Impairment::Replication);

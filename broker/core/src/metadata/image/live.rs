@@ -9,7 +9,7 @@ use crate::metadata::command::SAFETY_LEVEL;
 use crate::metadata::entities::{AdminState, Broker};
 use crate::metadata::impairment::Impairment;
 
-/// The unfenced brokers, for the elections of one command.
+/// A snapshot of the unfenced brokers, used for the leader elections that one command causes.
 pub(super) struct LiveBrokers(BTreeMap<BrokerId, LiveBroker>);
 
 struct LiveBroker {
@@ -52,8 +52,9 @@ impl Image {
         LiveBrokers(live.map(entry).collect())
     }
 
-    /// As [`Image::live_brokers`], for commands that move all leaderships of a broker: these go to the least loaded
-    /// replicas. Visits every partition once.
+    /// Like [`Image::live_brokers`], but also counts the partitions that each broker leads, so that
+    /// elections prefer the least loaded replica. Used by commands that move leadership of all of a
+    /// broker's partitions. Visits every partition once.
     pub(super) fn live_brokers_with_load(&self) -> LiveBrokers {
         let live = self.live_brokers();
         if self.feature_level >= SAFETY_LEVEL {

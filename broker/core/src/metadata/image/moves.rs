@@ -58,7 +58,8 @@ impl Image {
             let (Some(topic), Some(current)) = (topic, current) else {
                 continue;
             };
-            // A restored topic has fewer replicas than its replication factor.
+            // Use the partition's actual replica count, because a restored topic has fewer replicas
+            // than its replication factor.
             let wanted = current.final_replicas().len();
             let tracks_broker_count = self.groups_topic() == Some(topic.id)
                 && replicas.len() == self.replication_factor(None)? as usize;
@@ -102,8 +103,9 @@ impl Image {
         }
     }
 
-    /// Starts queued reassignments while no broker has too many replicas catching up, and completes
-    /// those whose target replicas are all in sync.
+    /// Advances reassignments. A queued reassignment starts only if none of its new brokers already
+    /// has the maximum number of replicas catching up. A reassignment completes once all its target
+    /// replicas are in sync.
     pub(super) fn advance_moves(&mut self) {
         let (live, durability) = (self.live_brokers(), self.default_durability());
         let mut catching_up: BTreeMap<BrokerId, usize> = BTreeMap::new();
@@ -141,7 +143,8 @@ impl Image {
                 }
                 partition.change(|partition| {
                     partition.replicas.extend(&new);
-                    // The leader must forget the progress of an earlier replica on the same broker.
+                    // Bump the leader epoch when replicas are added. This makes the leader discard
+                    // any progress it recorded for an earlier replica on the same broker.
                     partition.leader_epoch.0 += u32::from(raises_epoch && !new.is_empty());
                     removed.extend(partition.complete_move(&live, settings));
                 });
@@ -171,7 +174,9 @@ impl Image {
         if allows_current_leader && partition.leader == Some(broker) {
             partition.change(|partition| {
                 partition.leader_epoch.0 += 1;
-                // Drop the eligible replicas first: a live follower may hold more than the leader.
+                // If there are eligible replicas, only drop them and record no loss yet, because a
+                // live follower may hold more records than the leader. The loss is recorded if
+                // there are none.
                 if std::mem::take(&mut partition.eligible).is_empty() {
                     partition.loss_epoch = partition.leader_epoch;
                 }
@@ -257,8 +262,9 @@ impl Partition {
         removed
     }
 
-    /// Cancels a reassignment but keeps the target's replica count, preferring replicas with all
-    /// committed records and then the original ones.
+    /// Cancels a reassignment by replacing its target with a subset of the current replicas, of the
+    /// same size as the old target. Replicas that have all committed records are preferred, and
+    /// among equals the original replicas.
     pub(super) fn cancel_move(&mut self) {
         let wanted = self.moving_to.len();
         if wanted == 0 {

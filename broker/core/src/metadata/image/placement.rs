@@ -45,8 +45,9 @@ impl Image {
         self.feature_level >= REPLICAS_LEVEL && replication_factor > 2
     }
 
-    /// Returns the brokers that accept new replicas: the live, undrained ones, or all that are not
-    /// leaving if those are too few.
+    /// Returns the brokers on which new replicas may be placed: the fully available ones or, if
+    /// there are fewer of those than the replication factor, all brokers that are not being
+    /// decommissioned.
     fn placement_candidates(&self, replication_factor: u32) -> Vec<BrokerId> {
         let live = self.live_brokers();
         let all = || self.remaining_brokers().map(|broker| broker.id);
@@ -58,10 +59,12 @@ impl Image {
         }
     }
 
-    /// Places new partitions round-robin by broker id, across as many racks as possible. The start
-    /// depends on the number of topics, so that leaders of small topics do not pile up on one
-    /// broker. Each round picks different followers, so that all brokers share the leaderships of
-    /// one that stops.
+    /// Places the new partitions `first..end` round-robin by broker id, across as many racks as
+    /// possible.
+    ///
+    /// The starting broker depends on the number of topics, so that the leaders of small topics do
+    /// not pile up on one broker. Each pass over the brokers picks different followers, so that
+    /// when a broker stops, the partitions it led are spread over all the others.
     pub(super) fn place(
         &self,
         first: u32,
@@ -154,8 +157,8 @@ impl Image {
     }
 
     /// Plans each partition's replicas for a new replication factor. New replicas go to the least
-    /// loaded live brokers, or to any if those are too few. Out-of-sync replicas are removed first,
-    /// and the leader never.
+    /// loaded live brokers, or also to other brokers if too few are live. When the factor is
+    /// lowered, out-of-sync replicas are removed first, and the leader is never removed.
     pub(super) fn plan_replicas(
         &self,
         partitions: &[Partition],

@@ -38,8 +38,9 @@ impl Image {
         };
         let (id, epoch) = match existing {
             Some(existing) if existing.epoch < i16::MAX => (existing.id, existing.epoch + 1),
-            // The name is new or its epochs are exhausted. A new id does not fence the producer of
-            // the last epoch, which affects one start in 32,768.
+            // The name is new, or its epochs are exhausted, so it gets a new producer id. In the
+            // second case the previous producer is not fenced, because it has a different id. This
+            // happens once in 32,768 initialisations of a name.
             _ => {
                 let id = self.next_producer;
                 self.take_producer_ids(1)?;
@@ -59,12 +60,14 @@ impl Image {
         Ok(producer)
     }
 
-    /// Returns the name to evict for a new one, or `None` while below the limit.
+    /// Returns the least recently used producer name, to be evicted for a new one, or `None` while
+    /// the number of names is below the limit.
     fn name_to_evict(&self, now_ms: i64) -> Result<Option<ProducerName>, Rejected> {
         if self.named_producers.len() < NAMED_PRODUCERS_MAX {
             return Ok(None);
         }
-        // Names without a recorded time go first, lowest id first.
+        // Names without a recorded time of last use are evicted first, starting with the lowest
+        // producer id.
         let lru_key = |producer: &NamedProducer| (producer.last_used_ms, producer.id);
         let names = self.named_producers.iter();
         let least_recently_used = names.min_by_key(|(_, producer)| lru_key(producer));

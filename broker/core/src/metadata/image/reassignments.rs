@@ -1,4 +1,5 @@
-//! Kafka's partition reassignments. They proceed like all other moves, see `moves.rs`.
+//! Partition reassignments requested through Kafka's API. They proceed like all other replica
+//! moves, see `moves.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

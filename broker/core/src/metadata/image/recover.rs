@@ -9,11 +9,12 @@ use crate::metadata::entities::AdminState;
 use crate::metadata::rejected::Rejected;
 
 impl Image {
-    /// Retires every other broker and makes `survivor` the only replica of every partition, with a
-    /// recorded loss. Topics keep their replication factors.
+    /// Retires every other broker and makes `survivor` the only replica of every partition. Each
+    /// partition records that it may have lost data. Topics keep their replication factors.
     ///
-    /// The lost majority may have committed changes that this image lacks, so every counter skips a
-    /// gap. Producer names are dropped because their epochs may have risen.
+    /// The lost majority may have committed changes that this image does not contain, so every
+    /// counter is advanced past any value that they could have used. Named producers are dropped,
+    /// because their epochs may have been bumped by such changes.
     pub fn recovered(mut self, survivor: BrokerId) -> Result<Image, Rejected> {
         let mut replicas = 0;
         for topic in self.all_topics_mut().map(Arc::make_mut) {

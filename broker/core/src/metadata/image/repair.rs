@@ -13,17 +13,18 @@ use crate::metadata::command::REPAIR_LEVEL;
 use crate::metadata::rejected::Rejected;
 use crate::metadata::repair::{Condition, Repair, ReportReplicas};
 
-/// Number of other in-sync replicas required before a damaged one is discarded, if the partition
-/// has that many.
+/// Number of other replicas that must be in sync before a damaged replica is discarded. If the
+/// partition has fewer other replicas, all of them must be in sync.
 const COPIES_BEFORE_DISCARD: usize = 2;
 
 impl Image {
-    /// Returns the next repair step for a broker's replica in this condition, or `None` if there is
-    /// nothing to do yet.
+    /// Returns the next repair step for `broker`'s replica, given its `condition`, or `None` if
+    /// there is nothing to do yet.
     ///
     /// A damaged replica still holds most records and accepts new ones, so it stays in the ISR
-    /// until enough others are in sync. Meanwhile it does not lead while a replica catches up,
-    /// since that replica may need the damaged range.
+    /// until enough other replicas are in sync. Until then, it yields leadership whenever another
+    /// replica is catching up, because that replica may need to fetch the damaged range from the
+    /// leader.
     pub fn repair(
         &self,
         key: PartitionKey,
@@ -80,7 +81,8 @@ impl Image {
                 remedy: "send several commands",
             });
         }
-        // Rejects a report from an earlier registration.
+        // Called only for its error, which rejects a report from an earlier registration of the
+        // broker.
         self.is_fenced(report.broker)?;
         let broker = report.broker.broker;
         let (live, durability) = (self.live_brokers(), self.default_durability());
@@ -107,7 +109,8 @@ impl Image {
                     }
                     Repair::BringOnline => {
                         partition.offline.retain(|id| *id != broker);
-                        // The leader must forget the discarded replica's progress.
+                        // The replica may have been discarded and rebuilt, so bump the leader epoch
+                        // to make the leader forget the progress that it recorded for the replica.
                         partition.leader_epoch.0 += 1;
                     }
                     Repair::Discard => {}

@@ -26,10 +26,14 @@ impl Image {
     /// Producer ids start at `next_producer_min` or the snapshot's next id, whichever is higher;
     /// pass a value above the highest id in the tier.
     ///
-    /// Named producers are dropped, because their epochs may have risen since; each gets a fresh id
-    /// on its next use. So are consumer groups, whose topic is not tiered, and topic defaults,
-    /// which the first broker sets again. Deleted topics stay with the old cluster, whose objects
-    /// this one must not delete.
+    /// The following are not carried over:
+    ///
+    /// - Named producers, because their epochs may have been bumped since the snapshot. Each gets a
+    ///   fresh id on its next use.
+    /// - Consumer groups, because the groups topic is not tiered.
+    /// - Topic defaults, which the first broker sets again.
+    /// - Deleted topics, because their objects belong to the old cluster and the new cluster must
+    ///   not delete them.
     pub fn restored(snapshot: Image, cluster: Cluster, next_producer_min: ProducerId) -> Image {
         let restored_from = snapshot.cluster.map(|old| RestoredFrom {
             cluster: old.id,
@@ -60,8 +64,11 @@ impl Image {
         }
     }
 
-    /// Copies a topic from another image, without replicas. It replaces any topic with the same id
-    /// or name; the id of one displaced by name is returned. Only for images that no backend owns.
+    /// Copies a topic from another image, without its replicas. It replaces any topic with the same
+    /// id or name. If it replaces a different topic with the same name, returns that topic's id.
+    ///
+    /// This bypasses the metadata log, so use it only while building an image, before a metadata
+    /// backend owns the image.
     pub fn import_topic(&mut self, topic: &Topic) -> Option<TopicId> {
         self.remove_topic(topic.id);
         let same_name = self.topic(&topic.name).map(|same_name| same_name.id);
@@ -90,17 +97,20 @@ impl Image {
         self.next_producer
     }
 
-    /// Removes a topic without a deleted-topic marker. Only for images that no backend owns.
+    /// Removes a topic without leaving a deleted-topic marker. This bypasses the metadata log, so
+    /// use it only before a metadata backend owns the image.
     pub fn remove_topic(&mut self, id: TopicId) {
         if let Some(name) = self.names.remove(&id) {
             self.topics.remove(&name);
         }
     }
 
-    /// Sets a partition's tier head, in an image that no backend owns yet. Raises the leader epoch
-    /// above the head's, which may be newer than the snapshot. Returns `false` and changes nothing
-    /// if the partition does not exist or the head is invalid: it ends before it starts, or its
-    /// epoch is too high.
+    /// Sets a partition's tier head. Use it only before a metadata backend owns the image. The head
+    /// may be newer than the snapshot, so the partition's leader epoch is raised above the head's
+    /// epoch.
+    ///
+    /// Returns `false` and changes nothing if the partition does not exist, if the head ends before
+    /// it starts, or if the head's epoch is too high.
     #[must_use]
     pub fn set_tier_head(&mut self, key: PartitionKey, head: TierHead) -> bool {
         let Some(partition) = self.partition_mut(key) else {

@@ -111,7 +111,7 @@ fn registering_raises_the_epoch_of_every_partition_that_the_broker_leads() {
         led_partitions: led,
     }) = image.apply(&register(1, &[1, 9])).unwrap()
     else {
-        panic!("it is a registration");
+        panic!("expected a broker registration");
     };
     assert_eq!(
         (broker, epoch, rolled_back),
@@ -175,7 +175,7 @@ fn a_disk_without_the_recorded_incarnation_counts_as_rolled_back() {
         let mut image = image.clone();
         let applied = image.apply(&register(1, known)).unwrap();
         let Applied::BrokerRegistered(Registered { rolled_back, .. }) = applied else {
-            panic!("it is a registration");
+            panic!("expected a broker registration");
         };
         assert_eq!(rolled_back, expected, "{known:?}");
     }
@@ -210,7 +210,7 @@ fn repeating_a_registration_updates_only_the_addresses() {
     register.addresses = at(7750);
     let applied = image.apply(&register.into()).unwrap();
     let Applied::BrokerRegistered(registered) = applied else {
-        panic!("it is a registration");
+        panic!("expected a broker registration");
     };
     assert_eq!(registered.led_partitions, []);
     expected.revision = image.revision;
@@ -485,7 +485,8 @@ fn a_recreated_topic_starts_above_the_old_leader_epochs() {
 }
 
 impl Image {
-    /// The empty image of a version that supports no level above `feature_level`.
+    /// Returns the empty image that a version would start with if its highest supported level were
+    /// `feature_level`.
     pub(crate) fn empty_at(feature_level: u32) -> Image {
         Image {
             feature_level,

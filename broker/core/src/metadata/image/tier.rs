@@ -57,13 +57,13 @@ impl Image {
             return Err(TierHeadRejected::NotLeader);
         }
         let current = partition.leader_epoch;
-        if planted::instead(Bug::HeadOfAnyEpoch, head.leader_epoch != current, false) {
+        if planted::substitute(Bug::HeadOfAnyEpoch, head.leader_epoch != current, false) {
             return Err(TierHeadRejected::StaleEpoch { current });
         }
         let existing = partition.tier;
         let current = existing.map(|head| head.number);
         let (parent, current) =
-            planted::instead(Bug::HeadOfAnyParent, (*parent, current), (None, None));
+            planted::substitute(Bug::HeadOfAnyParent, (*parent, current), (None, None));
         if parent != current {
             return Err(TierHeadRejected::WrongParent { current });
         }

@@ -140,8 +140,8 @@ impl Image {
         Ok(())
     }
 
-    /// Enforces the cluster's limit on long values. Only lists of throttled replicas are long, so
-    /// most commands skip the sum.
+    /// Enforces the cluster-wide limit on the total size of long Kafka setting values. Only lists
+    /// of throttled replicas can be that long, so most commands do not need to compute the total.
     fn check_kafka_values(&self, id: TopicId, config: &TopicConfig) -> Result<(), Rejected> {
         let topic_bytes = config.kafka.long_bytes();
         let others = self
@@ -197,7 +197,8 @@ impl Image {
             return Err(Rejected::PartitionsShrink { current, requested });
         }
         let config_changed = topic.config != *config;
-        // A restored topic has fewer replicas than its replication factor.
+        // The two values can differ: a restored topic has fewer replicas than its replication
+        // factor.
         let factors = [topic.replication_factor, topic.replicas() as u32];
         let factor_changed = requested_factor.is_some_and(|requested| {
             if self.feature_level >= KAFKA_LEVEL {
@@ -291,7 +292,8 @@ impl Image {
                 remedy: "bring back the brokers that hold replicas of them, and the tier",
             });
         }
-        // A topic without heads adds nothing, so skip the sum.
+        // A topic without tier heads cannot exceed the limit, so the total is computed only if it
+        // has some.
         let head_counts = || {
             self.deleted_topics
                 .values()

@@ -11,7 +11,8 @@ pub struct KafkaKey {
     pub name: &'static str,
     /// The values that Kafka accepts.
     pub syntax: Syntax,
-    /// Kafka's default. A key without one is described only where it is set.
+    /// Kafka's default. A key without a default appears in a topic's description only if the topic
+    /// sets it.
     pub default: Option<&'static str>,
     /// The broker setting that supplies the default in Kafka.
     pub broker_key: Option<&'static str>,
@@ -35,7 +36,7 @@ const TIMESTAMP_TYPES: &[&str] = &["CreateTime", "LogAppendTime"];
 
 macro_rules! keys {
     ($($name:literal: $syntax:expr, $default:expr, $broker_key:expr;)*) => {
-        /// Every key, by name.
+        /// All keys, sorted by name.
         pub static KAFKA_KEYS: &[KafkaKey] = &[$(KafkaKey {
             name: $name,
             syntax: $syntax,
@@ -75,7 +76,7 @@ keys! {
     "remote.storage.enable": Boolean, Some("false"), None;
     "retention.bytes": Long(i64::MIN), Some("-1"), Some("log.retention.bytes");
     "retention.ms": Long(-1), Some("604800000"), Some("log.retention.ms");
-    // Kafka 4 demands 1 MiB. Kafka 3 and Headwater 0.1 accept less.
+    // Kafka 4 requires at least 1 MiB. Kafka 3 and Headwater 0.1 accept less.
     "segment.bytes": Int(64 << 10, INT_MAX), Some("1073741824"), Some("log.segment.bytes");
     "segment.index.bytes": Int(4, INT_MAX), Some("10485760"), Some("log.index.size.max.bytes");
     "segment.jitter.ms": Long(0), Some("0"), Some("log.roll.jitter.ms");

@@ -27,7 +27,7 @@ impl Syntax {
         matches!(self, Syntax::Policies | Syntax::Replicas)
     }
 
-    /// The value as Kafka prints it, if it is valid.
+    /// Returns the value as Kafka would format it, or `None` if it is invalid.
     pub(super) fn normalize(self, text: &str) -> Option<String> {
         let text = trim(text);
         let integer = |is_valid: &dyn Fn(i64) -> bool| {

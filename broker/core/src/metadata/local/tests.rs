@@ -23,7 +23,8 @@ fn open(disk: &SimDisk) -> Result<LocalBackend, MetadataError> {
     LocalBackend::open(Arc::new(disk.clone()))
 }
 
-/// The commands of a broker's first minutes.
+/// Returns typical commands for a new broker: form the cluster, register, create `topics` topics,
+/// and register again after a restart.
 fn commands(topics: u128) -> Vec<Command> {
     let mut commands = vec![form(), register(1, &[1])];
     for number in 1..=topics {
@@ -126,8 +127,9 @@ fn commands_proposed_together_are_validated_separately() {
     assert_recovers(&disk.crash(Survival::Nothing), backend.image());
 }
 
-/// Runs commands with a power failure after every call. The recovered state must be a prefix of the
-/// proposals that includes everything acknowledged.
+/// Proposes commands and simulates a power failure after every disk operation. The recovered state
+/// must be a prefix of the proposals that includes everything acknowledged. Returns the number of
+/// crash images checked.
 fn survives_power_loss_at_every_call(topics: u128, compact_bytes: u64) -> usize {
     let disk = SimDisk::new(7);
     disk.record_snapshots();
@@ -513,7 +515,8 @@ fn after_a_failed_sync_nothing_more_is_accepted() {
 fn compaction_keeps_the_image_and_waits_while_the_disk_is_full() {
     let disk = SimDisk::new(1);
     drop(populated(&disk, 3));
-    // Reopen, because fault injection knows a newly created log by its temporary name.
+    // Reopen the log. Faults are matched by path, and the simulated disk still knows a newly
+    // created log by the temporary name that it was opened under.
     let mut backend = open(&disk).unwrap();
     backend.log.compact_bytes = 0;
     let fault = disk.inject(Fault::once(SimOp::Write).on_path(LOG_NEW).full());
@@ -536,7 +539,8 @@ fn a_failed_compaction_loses_nothing_but_stops_the_backend() {
     for op in [SimOp::Sync, SimOp::Rename, SimOp::SyncDir] {
         let disk = SimDisk::new(1);
         drop(populated(&disk, 3));
-        // Reopen, because fault injection knows a newly created log by its temporary name.
+        // Reopen the log. Faults are matched by path, and the simulated disk still knows a newly
+        // created log by the temporary name that it was opened under.
         let mut backend = open(&disk).unwrap();
         backend.log.compact_bytes = 0;
         let fault = match op {

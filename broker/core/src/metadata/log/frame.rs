@@ -31,7 +31,7 @@ impl Format {
     }
 }
 
-/// A frame with a valid checksum.
+/// A frame whose checksum has been verified.
 pub(crate) struct Frame<'a> {
     pub(crate) number: u64,
     pub(crate) message: &'a [u8],
@@ -52,8 +52,8 @@ pub(crate) fn push_frame(bytes: &mut Vec<u8>, number: u64, message: &[u8]) {
     bytes.extend(message);
 }
 
-/// Reads the frame at the start of `bytes`, or returns why it is invalid. Frames are never empty,
-/// so zeros are invalid.
+/// Reads the frame at the start of `bytes`, or returns why it is invalid. Messages are never empty,
+/// so a run of zero bytes is not a valid frame.
 pub(super) fn read_frame(
     bytes: &[u8],
     message_bytes_max: usize,

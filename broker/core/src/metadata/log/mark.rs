@@ -109,7 +109,7 @@ impl MarkFile {
         Ok(())
     }
 
-    /// Writes the mark to both slots, so that either one suffices.
+    /// Writes the mark to both slots, so that it survives the loss of either slot.
     pub(crate) fn write_both(&mut self, generation: u64, end: u64) -> Result<(), MetadataError> {
         self.write(generation, end)?;
         self.write(generation, end)

@@ -121,8 +121,11 @@ fn check_sequence(frame: Frame<'_>, last: u64) -> Result<Frame<'_>, &'static str
     }
 }
 
-/// Returns the position below which everything was synced. A log one generation ahead of the mark
-/// was synced and installed, but the process stopped before updating the mark.
+/// Returns the file position below which everything was synced.
+///
+/// If the log is one generation ahead of the sync mark, the process stopped after it had synced and
+/// installed a new log but before it updated the mark. In that case only the snapshot is known to
+/// be synced.
 fn marked_end(
     generation: u64,
     snapshot_end: usize,

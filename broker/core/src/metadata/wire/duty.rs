@@ -19,6 +19,6 @@ pub(super) fn read_duty(number: i32) -> Result<AdminState, WireError> {
         Ok(pb::AdminState::Active) => Ok(AdminState::Active),
         Ok(pb::AdminState::Drained) => Ok(AdminState::Drained),
         Ok(pb::AdminState::Decommissioning) => Ok(AdminState::Leaving),
-        Err(UnknownEnumValue(other)) => Err(malformed("duty", other)),
+        Err(UnknownEnumValue(other)) => Err(malformed("admin state", other)),
     }
 }

@@ -104,7 +104,8 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
             known,
         });
     }
-    // Counters need headroom to grow, see `COUNTER_MAX`.
+    // Reject counters that are so large that they could overflow when incremented, see
+    // `COUNTER_MAX`.
     let numbers = [message.next_broker, message.first_leader_epoch];
     if message.revision > u64::from(COUNTER_MAX) << 32
         || numbers.iter().any(|number| *number > COUNTER_MAX)
@@ -145,7 +146,7 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
     for broker in message.brokers {
         let broker = read_broker(broker)?;
         if broker.id >= image.next_broker || image.brokers.insert(broker.id, broker).is_some() {
-            return Err(malformed("broker id", "not below the next, or twice there"));
+            return Err(malformed("broker id", "duplicate, or not below the next broker id"));
         }
     }
     for pb::RetiredBroker { broker, storage } in message.retired {
@@ -162,13 +163,13 @@ pub(crate) fn decode_image(bytes: &[u8]) -> Result<Image, WireError> {
                 .insert(topic.name.clone(), Arc::new(topic))
                 .is_some()
         {
-            return Err(malformed("topic", "twice there"));
+            return Err(malformed("topic", "a duplicate"));
         }
     }
     if let Some(topic) = message.groups_topic {
         let topic = topic.read(TopicName::groups_topic(), &mut image.brokers)?;
         if image.names.contains_key(&topic.id) {
-            return Err(malformed("topic", "twice there"));
+            return Err(malformed("topic", "a duplicate"));
         }
         image.groups_topic = Some(Arc::new(topic));
     }

@@ -1,4 +1,4 @@
-//! Round trips, determinism, hostile bytes.
+//! Round trips, deterministic encoding, and malformed input.
 
 use std::collections::BTreeMap;
 
@@ -85,7 +85,8 @@ static KAFKA_VALUES: [(&str, &str); 5] = [
     ("retention.ms", "0"),
 ];
 
-/// Heads of only a few partitions, so that some have a valid parent.
+/// Generates head commits for only a few partitions, so that some of them happen to name a valid
+/// parent.
 fn head_commit() -> impl Strategy<Value = TierHeadCommit> {
     let head = (1..6_u64, 0..3_u32, 0..4_u64, 0..20_u64);
     let head = head.prop_map(|(number, leader_epoch, start, end)| TierHead {

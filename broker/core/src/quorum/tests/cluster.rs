@@ -20,7 +20,8 @@ const STEP_MS: u64 = 10;
 pub(super) struct Faults {
     lost: u64,
     duplicated: u64,
-    /// Per step: the rate of cutting one direction of a link, and of healing all links.
+    /// Per step: the rate at which one direction of a link is cut. All links are healed at the same
+    /// rate.
     link_cut: u64,
     power_loss: u64,
     killed: u64,
@@ -78,7 +79,7 @@ pub(super) struct Cluster {
     leaders: BTreeMap<u64, u32>,
     /// The term and result of every committed entry.
     committed: BTreeMap<u64, (u64, String)>,
-    /// The highest committed index at each time.
+    /// Maps each simulation time to the highest index committed by then.
     committed_at: BTreeMap<u64, u64>,
     trace: String,
     compacts_often: bool,
@@ -124,7 +125,7 @@ impl Cluster {
         Cluster::with_followers_at(seed, brokers, FEATURE_LEVEL)
     }
 
-    /// The cluster is at feature level `level`, and the brokers that join support no higher one.
+    /// Creates a cluster at feature level `level`, whose joining brokers support no higher level.
     pub(super) fn with_followers_at(seed: u64, brokers: u32, level: u32) -> Cluster {
         let node = |broker: u32| {
             let disk = SimDisk::new(seed * 10 + u64::from(broker));
@@ -251,7 +252,7 @@ impl Cluster {
         );
     }
 
-    /// Like [`Cluster::leave`], repeated until a leader has committed it.
+    /// Like [`Cluster::leave`], but repeats the proposal until a leader has committed it.
     pub(super) fn request_leave_until_committed(&mut self, broker: u32) {
         self.leaving.insert(broker);
     }
@@ -362,7 +363,7 @@ impl Cluster {
         }
     }
 
-    /// Proposes to unfence a fenced broker, as a real one does.
+    /// If the broker is fenced, proposes to unfence it, as a real broker does for itself.
     fn unfence_if_fenced(&mut self, broker: u32) {
         let quorum = self.nodes[&broker].quorum.as_ref();
         let Some(known) = quorum.and_then(|quorum| quorum.image().broker(BrokerId(broker))) else {

@@ -119,7 +119,8 @@ fn a_broker_that_returns_has_no_lease_until_it_is_unfenced() {
 #[test]
 fn a_leader_that_resigns_or_leaves_is_succeeded_without_an_election_timeout() {
     for is_leaving in [false, true] {
-        // The network delays one message in twenty for long, so check the median.
+        // The simulated network delays one message in twenty by a long time, so check the median
+        // transfer time.
         let transfer = |seed| {
             let mut cluster = settled(seed, 4);
             if is_leaving {

@@ -21,7 +21,8 @@ pub enum LogMatch {
         /// This replica's high watermark.
         committed: Offset,
     },
-    /// After a recorded loss the logs differ below the local start. Only an empty log can follow this leader.
+    /// After a recorded data loss, the logs differ below the local start offset, where the follower
+    /// cannot truncate. It must start again with an empty log to follow this leader.
     DiffersBelowStart,
 }
 
@@ -37,8 +38,9 @@ pub(super) fn plan(local: &LocalLog, diverged: &Diverged) -> Result<Offset, LogM
     }
 }
 
-/// Truncates to `end`. If the leader knows none of the follower's epochs, the earlier records are
-/// discarded too: they may differ, and the leader has tiered or deleted its own. Blocking.
+/// Truncates the log to `end`. If the leader's log contains none of the follower's epochs, the
+/// records before `end` are discarded too. They may differ from the leader's, and cannot be
+/// compared because the leader has tiered or deleted its copies. Blocking.
 pub(super) fn apply(
     local: &mut LocalLog,
     diverged: &Diverged,
@@ -60,7 +62,8 @@ fn first_difference(local: &LocalLog, diverged: &Diverged) -> Offset {
     let log = &local.log;
     match log.epoch_end(epoch) {
         Some((local_epoch, end)) if local_epoch == epoch => end.min(diverged.end),
-        // An earlier epoch, which the next fetch checks with the leader.
+        // The follower's log does not contain the leader's epoch, only an earlier one. Truncate to
+        // the end of that earlier epoch; the next fetch compares it with the leader's log.
         Some((_, end)) => end,
         // All local records are from later epochs.
         None => log.epochs_start().unwrap_or(log.local_start()),

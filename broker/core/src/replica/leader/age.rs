@@ -8,8 +8,11 @@ use crate::replica::Rejection;
 /// Kafka's value for a record without a timestamp.
 const NO_TIMESTAMP: i64 = -1;
 
-/// The header lacks the smallest timestamp, so a topic with a limit pays for decoding the records.
-/// If they cannot be decoded within the memory limit, the header's first timestamp is used.
+/// Rejects a batch that contains a record older than `behind_ms_max`.
+///
+/// The batch header does not contain the smallest timestamp, so the records have to be decoded, but
+/// only for topics that set a limit. If they cannot be decoded within the memory limit, the
+/// header's first timestamp is used.
 pub(super) fn check_age(
     batch: &Batch,
     behind_ms_max: Option<u64>,

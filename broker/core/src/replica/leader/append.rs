@@ -37,8 +37,9 @@ impl Leader {
         self.waiting.push(&append, result, context.now, outputs);
     }
 
-    /// Fails uncommitted `acks=all` appends that are past their deadline, and all of them if the ISR is too small to commit.
-    /// Their batches stay in the log, so an idempotent retry is recognised.
+    /// Fails the uncommitted `acks=all` appends that are past their deadline, or all of them if the
+    /// ISR is too small to commit. Their batches stay in the log, so a retry by an idempotent
+    /// producer is recognised as a duplicate.
     pub(super) fn fail_overdue(
         &mut self,
         local: &LocalLog,
@@ -62,8 +63,9 @@ impl Leader {
         outputs: &mut Vec<Output>,
     ) {
         for append in self.epoch_pending.take().unwrap_or_default() {
-            // The epoch may have changed again during the sync. The first append then waits once
-            // more, and the rest with it.
+            // The leader epoch may have changed again during the sync. In that case, the first
+            // append starts another wait for the epochs file, and the remaining appends queue
+            // behind it.
             self.append(local, context, append, outputs);
         }
     }
@@ -94,14 +96,17 @@ impl Leader {
                     duplicate: true,
                 });
             }
-            // Its predecessor hit the same transient error, and both will be resent in order.
-            // librdkafka would treat a sequence gap as a lost batch and resend everything in flight
-            // under a new epoch, duplicating what was already stored.
+            // The sequence gap is likely because the producer's previous batch was rejected with
+            // the same transient error. Fall through and return that error, so that the client
+            // resends both batches in order. On a sequence error, librdkafka would assume a lost
+            // batch and resend everything in flight under a new epoch, duplicating batches that
+            // were already stored.
             Err(Rejection::OutOfOrder { .. } | Rejection::UnknownProducer)
                 if transient_error.is_some() => {}
             Err(rejection) => return Err(rejection),
         }
-        // After the duplicate check, because a stored batch may have become too old when it is retried.
+        // The age check comes after the duplicate check, because a batch that is already stored may
+        // have become too old by the time it is retried.
         check_age(
             &append.batch,
             local.config.timestamp_age_ms_max,
@@ -182,8 +187,8 @@ impl Leader {
             } => {
                 let is_new = self.in_sync.partition_epoch() == 0;
                 check_resume(append, may_have_expired, is_new)?;
-                // The producer's first batch may have been rejected for the same reason, and must
-                // not be overtaken.
+                // An earlier batch from this producer may have been rejected because of the
+                // producer limit. Accepting this batch would reorder the two.
                 if !has_capacity {
                     let max = local.config.log.producers_max;
                     return Err(Rejection::TooManyProducers { max });

@@ -38,13 +38,14 @@ impl Deletions {
         self.starts.insert(follower, log_start);
     }
 
-    /// Called on each role update, after which followers repeat their reports.
+    /// Discards the followers' reported log starts. Called on each role update, after which the
+    /// followers report them again.
     pub(super) fn clear_reports(&mut self) {
         self.starts.clear();
     }
 
-    /// Completes the requests that the leader and all `followers` have stored, and fails those that
-    /// timed out.
+    /// Completes the requests whose new log start the leader and all `followers` have stored, and
+    /// fails those that timed out.
     pub(super) fn complete(
         &mut self,
         leader_start: Offset,

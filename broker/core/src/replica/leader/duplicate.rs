@@ -8,15 +8,17 @@ use headwater_settings::MESSAGE_BYTES_MAX;
 use crate::replica::PipelinePosition;
 use crate::replica::messages::{Append, DuplicateMatch, Rejection};
 
-/// Whether a batch is a retry of the one stored under its sequences. A stored batch that is damaged
-/// or only in the tier counts as different, because a false match would lose records.
+/// Whether a batch is a retry of the stored batch with the same sequence numbers. If the stored
+/// batch has to be compared but is damaged or only in the tier, the result is `false`: wrongly
+/// treating a new batch as a retry would lose its records.
 pub(super) fn is_retry(log: &Log, append: &Append, stored: &AppendedBatch) -> bool {
     let read = || {
         let slice = log.view().read(stored.base_offset, log.end(), 0).ok()?;
         Batch::verify(slice.bytes, usize::MAX).ok()
     };
     match append.duplicate_match {
-        // Only one of the two attempts may have passed a broker that corrects headers.
+        // The headers may differ even for a retry, if only one of the two attempts went through a
+        // broker that corrects batch headers.
         DuplicateMatch::SameBytes => read().is_some_and(|stored| append.batch.is_retry_of(&stored)),
         DuplicateMatch::SameSequences => true,
         DuplicateMatch::SameRecords { arrived_ms } => read()
@@ -24,19 +26,20 @@ pub(super) fn is_retry(log: &Log, append: &Append, stored: &AppendedBatch) -> bo
     }
 }
 
-/// Decides whether an unknown producer may resume at a sequence other than 0. Kafka clients need
-/// this after their state has expired or their topic was recreated. A batch must not overtake an
-/// earlier one that will be resent, though.
+/// Decides whether a producer that the partition has no state for may resume at a sequence other
+/// than 0. Kafka clients need this after their state has expired or their topic was recreated.
+/// However, accepting the batch must not put it ahead of an earlier batch that the client will
+/// resend.
 ///
-/// `is_new` means that the partition is unchanged since its creation, so no former leader can have
-/// rejected a batch.
+/// `is_new` means that the partition's leadership and replicas are unchanged since its creation, so
+/// no former leader can have rejected an earlier batch.
 pub(super) fn check_resume(
     append: &Append,
     may_have_expired: bool,
     is_new: bool,
 ) -> Result<(), Rejection> {
     if append.duplicate_match != DuplicateMatch::SameSequences {
-        // gRPC clients get a new producer id.
+        // This is a gRPC client. It recovers from this error by requesting a new producer id.
         return Err(Rejection::UnknownProducer);
     }
     match append.pipeline {
@@ -44,10 +47,11 @@ pub(super) fn check_resume(
         PipelinePosition::First if is_new || may_have_expired => Ok(()),
         PipelinePosition::First => Err(Rejection::UnknownProducer),
         PipelinePosition::Behind => {
-            planted::instead(Bug::ResumesBehind, Err(Rejection::UnknownProducer), Ok(()))
+            planted::substitute(Bug::ResumesBehind, Err(Rejection::UnknownProducer), Ok(()))
         }
         PipelinePosition::Unknown if may_have_expired => Ok(()),
-        // Older brokers do not make `UnknownProducer` retryable.
+        // The batch may have been forwarded by an older broker, which does not report
+        // `UnknownProducer` to the client as retryable. Return `OutOfOrder` instead.
         PipelinePosition::Unknown => {
             let producer = append.batch.header().producer;
             let got = producer.map_or(0, |producer| producer.base_sequence);
@@ -56,8 +60,12 @@ pub(super) fn check_resume(
     }
 }
 
-/// Whether two batches have the same records, ignoring the arrival time: `arrived_ms` in the new
-/// batch, and any single time in the stored one.
+/// Whether two batches have the same records, apart from timestamps that the broker filled in on
+/// arrival.
+///
+/// In the new batch those timestamps equal `arrived_ms`. The stored batch's arrival time is
+/// unknown, so the corresponding records may have any timestamp there, provided they all have the
+/// same one.
 fn same_records(stored: &Batch, new: &Batch, arrived_ms: i64) -> Result<bool, RecordError> {
     let open = |batch: &Batch| batch.iter_records(MESSAGE_BYTES_MAX as usize);
     let mut stored_arrived_ms = None;

@@ -9,17 +9,19 @@ use crate::ids::{BrokerId, Peer};
 use crate::limits::{REPLICA_JOIN_MS_MAX, REPLICA_LAG_MS_MAX};
 use crate::monitor::FollowerLag;
 
-/// Tracks the live followers, each under one registration and this leader epoch only. A follower
-/// that has not reported yet counts as having stored nothing.
+/// Tracks the progress of the live followers. Progress is valid only for one broker registration
+/// and for the current leader epoch. A follower that has not reported yet counts as having stored
+/// nothing.
 ///
-/// While a proposal is pending, both the followers being added and those being removed count as
-/// members. Whichever ISR the metadata has, all its members thus have every committed record.
+/// While an ISR proposal is pending, commits wait both for the followers being added and for those
+/// being removed. So whether or not the proposal is accepted, every member of the ISR in the
+/// metadata has all committed records.
 #[derive(Default)]
 pub(super) struct IsrTracker {
     /// The partition epoch in the metadata.
     partition_epoch: u32,
     followers: BTreeMap<Peer, Follower>,
-    /// The pending ISR proposal, based on that partition epoch.
+    /// The pending ISR proposal, which is based on `partition_epoch`.
     proposed: Option<Vec<Peer>>,
 }
 
@@ -27,12 +29,14 @@ pub(super) struct IsrTracker {
 struct Follower {
     /// Whether the metadata lists the follower in the ISR.
     is_member: bool,
-    /// The follower keeps up, so commits already wait for it. Otherwise it could never have all
-    /// committed records under load.
+    /// Whether the follower keeps up well enough that commits wait for it even before it is in the
+    /// ISR. Without this, under constant load the high watermark would stay ahead of the follower,
+    /// and it could never join.
     is_joining: bool,
     /// The follower has stored everything below this offset.
     stored_end: Offset,
-    /// The follower's current target: the leader's log end at the monotonic time `target_since_ms`.
+    /// The offset that the follower must reach next: the leader's log end at the monotonic time
+    /// `target_since_ms`. The follower's lag is the time for which it has not reached this offset.
     target_end: Offset,
     target_since_ms: u64,
     /// Time at which `stored_end` last advanced, or tracking began.
@@ -40,8 +44,8 @@ struct Follower {
 }
 
 impl IsrTracker {
-    /// Updates the set from the metadata. Followers with an unchanged registration keep their
-    /// progress.
+    /// Updates the ISR and the live followers from the metadata. Followers with an unchanged
+    /// registration keep their progress.
     pub(super) fn update(
         &mut self,
         partition_epoch: u32,
@@ -85,8 +89,9 @@ impl IsrTracker {
         members.count() + 1
     }
 
-    /// Records that a follower has stored everything below `end`. Ignored unless it is live under
-    /// this registration. Returns whether it is a candidate to join the ISR.
+    /// Records that a follower has stored everything below `end`, and returns whether it is a
+    /// candidate to join the ISR. The report is ignored unless `peer` is the current registration
+    /// of a live follower.
     pub(super) fn record_progress(
         &mut self,
         peer: Peer,
@@ -149,7 +154,7 @@ impl IsrTracker {
     pub(super) fn propose(&mut self, committed: Offset, now_ms: u64) -> Option<Vec<Peer>> {
         if self.proposed.is_none() {
             let is_caught_up = |follower: &Follower| {
-                planted::instead(Bug::JoinsBehind, follower.stored_end >= committed, true)
+                planted::substitute(Bug::JoinsBehind, follower.stored_end >= committed, true)
             };
             let should_be_member = |follower: &Follower| {
                 if follower.is_member {
@@ -177,8 +182,8 @@ impl IsrTracker {
         self.proposed.is_some() || self.followers.values().any(is_behind)
     }
 
-    /// Returns each follower's lag. Commits wait for members, and for all followers while the ISR
-    /// is too small.
+    /// Returns each follower's lag. A follower has a non-zero `lag_ms` only if commits wait for it:
+    /// that is, if it is an ISR member, or if the ISR is below its minimum size.
     pub(super) fn lags(
         &self,
         min_in_sync: usize,
@@ -305,7 +310,7 @@ mod tests {
     #[test]
     fn the_leader_waits_for_a_follower_that_keeps_up_under_load() {
         let mut in_sync = in_sync(&[], &[THIRD]);
-        // It reaches its first target slowly, and the second one quickly.
+        // The follower reaches its first target offset slowly, and the second one quickly.
         assert!(!in_sync.record_progress(THIRD, at(10), at(500), 5_000));
         assert!(in_sync.record_progress(THIRD, at(500), at(520), 5_500));
         assert_eq!(in_sync.propose(at(510), 5_500), None);

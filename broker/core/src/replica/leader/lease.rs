@@ -1,8 +1,12 @@
-//! Appends without a lease from the quorum.
+//! Rules for acknowledging appends while the leader has no lease from the quorum, and so may have
+//! been deposed.
 //!
-//! An `acks=all` append is acknowledged once every ISR member has stored it under this leader epoch. A clean election picks
-//! one of those members, which stops fetching then. So a deposed leader acknowledges nothing that its successor lacks, as
-//! long as the ISR holds a follower. Weaker acknowledgements have no such witness and need the lease.
+//! An `acks=all` append is acknowledged once every ISR member has stored it under this leader
+//! epoch. A clean election picks one of those members, which then stops fetching from the old
+//! leader. So as long as the ISR contains a follower, a deposed leader cannot acknowledge anything
+//! that its successor lacks.
+//!
+//! Weaker `acks` levels do not wait for any follower, so they are acknowledged only with a lease.
 
 use headwater_log::planted::{self, Bug};
 
@@ -18,7 +22,7 @@ impl Leader {
         context: &StepContext,
         acks: Acks,
     ) -> bool {
-        let has_lease = planted::instead(Bug::SessionIgnored, !context.lease_expired, true);
+        let has_lease = planted::substitute(Bug::SessionIgnored, !context.lease_expired, true);
         let has_witness = self.in_sync.count() >= local.config.min_in_sync.max(2)
             && local.high_watermark >= self.stalled_end;
         has_lease || (acks == Acks::All && context.within_grace && has_witness)

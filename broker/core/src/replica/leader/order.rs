@@ -1,4 +1,5 @@
-//! Ordering of produce streams: after a rejection, no later batch of the same window is appended.
+//! Ordering of produce streams. A *window* is a numbered run of a stream's batches. After one batch
+//! is rejected, no later batch of the same window is appended; the client must start a new window.
 
 use std::collections::HashMap;
 
@@ -32,8 +33,8 @@ impl OrderWindows {
         window.number == order.window && window.next_position == order.position
     }
 
-    /// Records that the batch at `order` was appended. A rejected batch never gets here, so its
-    /// window stays put and matches no later position.
+    /// Records that the batch at `order` was appended. This is not called for a rejected batch, so
+    /// `next_position` does not advance, and all later batches of that window are rejected too.
     pub(super) fn advance(&mut self, order: Order) {
         let window = self
             .streams

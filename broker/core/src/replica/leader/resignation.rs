@@ -6,19 +6,21 @@ use crate::ids::{BrokerId, Peer};
 use crate::metadata::LogEnd;
 use crate::replica::fetch::Fetch;
 
-/// A leader that was elected straight from its disk, which may be an old copy.
+/// A leader that was elected with the log it had just loaded from disk, before any other replica
+/// confirmed that log. The disk may have been restored from an old copy, so the log may lack
+/// committed records.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct UnverifiedLeader {
     /// The log end when the broker became leader.
     pub(super) end: LogEnd,
-    /// The other in-sync and eligible replicas.
+    /// The other in-sync and eligible replicas, which could take over as leader.
     pub(super) successors: Vec<BrokerId>,
 }
 
 impl UnverifiedLeader {
-    /// Whether this follower may hold acknowledged records that the leader lacks. If so, it is not
-    /// instructed to truncate until a complete replica has confirmed the leader's log or taken
-    /// over.
+    /// Whether the follower that sent `fetch` may hold acknowledged records that this leader lacks.
+    /// If so, the follower is not told to truncate until a replica with all committed records has
+    /// either confirmed the leader's log or taken over as leader.
     pub fn is_behind(&self, fetch: &Fetch) -> bool {
         let end = LogEnd {
             leader_epoch: fetch.last_epoch,
@@ -28,10 +30,10 @@ impl UnverifiedLeader {
     }
 }
 
-/// Whether a leader must resign in favour of a follower whose log diverges from its own.
+/// Whether a leader must resign in favour of a follower whose log diverges from the leader's log.
 ///
-/// A leader that has committed other records at those offsets stays, since no automatic choice
-/// would keep both histories.
+/// If the leader has itself committed other records at the diverging offsets, it does not resign.
+/// Either choice would then lose committed records, so it is not made automatically.
 pub(super) fn is_due(
     unverified: Option<&UnverifiedLeader>,
     committed: Offset,

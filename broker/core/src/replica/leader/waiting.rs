@@ -16,7 +16,8 @@ struct PendingAppend {
     result: Result<Outcome, Rejection>,
     /// Respond once the partition is stored up to this offset. `ZERO` for rejections.
     required_end: Offset,
-    /// The producer whose unacknowledged count this append contributes to.
+    /// The idempotent producer that sent the batch, if the batch counts towards that producer's
+    /// limit of unacknowledged batches.
     producer_id: Option<i64>,
     /// Monotonic time at which the append was queued.
     since_ms: u64,
@@ -27,7 +28,7 @@ impl PendingAppend {
         now.monotonic_ms.saturating_sub(self.since_ms)
     }
 
-    /// Turns a written batch's result into an unknown outcome. A rejection is unchanged.
+    /// Replaces a successful result with `OutcomeUnknown`. A rejection is left unchanged.
     fn unconfirmed(self) -> PendingAppend {
         let result = self.result.and(Err(Rejection::OutcomeUnknown));
         PendingAppend { result, ..self }
@@ -116,7 +117,8 @@ impl WaitingAppends {
         outputs.push(Output::Complete(waiting.ticket, waiting.result));
     }
 
-    /// Completes all waiting appends with an unknown outcome, or their original rejection.
+    /// Completes all waiting appends. Those that were written get `OutcomeUnknown`, and rejected
+    /// ones keep their rejection.
     pub(super) fn fail_all(&mut self, outputs: &mut Vec<Output>) {
         self.fail_acks_leader(outputs);
         while let Some(waiting) = self.acks_all.pop_front() {
@@ -137,7 +139,8 @@ impl WaitingAppends {
             .map_or(0, |oldest| oldest.waited_ms(now))
     }
 
-    /// Completes the `acks=all` appends that have waited for `wait_ms_max`, committed or not.
+    /// Completes the `acks=all` appends that have waited for at least `wait_ms_max`. Those that are
+    /// committed succeed, and the others get `OutcomeUnknown`.
     pub(super) fn expire(
         &mut self,
         high_watermark: Offset,

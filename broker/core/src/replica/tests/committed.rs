@@ -116,7 +116,7 @@ fn a_follower_drops_records_of_an_epoch_that_the_leader_does_not_know() {
     let fetch = leader.follow(2);
     catch_up(&mut first, &mut leader, fetch);
     leader.lead(3, &[]);
-    // As if offsets 0 to 3 were in the tier.
+    // Pretend that offsets 0 to 3 are in the leader's tier, so that its log start is still 0.
     let mut diverged = fetch_response(&leader, stale.follow(3), 100).unwrap_err();
     diverged.log_start = Offset::ZERO;
     let fetch = stale.run(Input::Diverged(diverged)).0.unwrap();

@@ -125,7 +125,8 @@ fn a_second_batch_does_not_overtake_a_first_rejected_by_the_producer_limit() {
         };
         harness.append(request).remove(0).1.map(drop)
     };
-    // Producer 5 expires, so any lower id may have expired too.
+    // The state of producer 5 expires when producer 6 writes. The partition must then assume that
+    // any lower id, such as 4, may have expired too.
     assert_eq!((send(0, 5, 0), send(3_600_000, 6, 0)), (Ok(()), Ok(())));
     let full = Err(Rejection::TooManyProducers { max: 1 });
     assert_eq!((send(0, 4, 0), send(0, 4, 1)), (full.clone(), full));

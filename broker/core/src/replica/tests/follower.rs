@@ -90,7 +90,7 @@ impl Harness {
         self.lead_with(epoch, in_sync, &[]);
     }
 
-    /// Uses a new partition epoch each time.
+    /// Makes this replica the leader. Each call uses a new partition epoch.
     pub(super) fn lead_with(&mut self, epoch: u32, in_sync: &[Peer], followers: &[Peer]) {
         self.partition_epoch += 1;
         self.run(Input::Lead {
@@ -265,7 +265,7 @@ fn a_log_is_truncated_where_it_diverges_from_the_leader() {
     leader.write(4);
     let fetch = deposed.follow(1);
     catch_up(&mut leader, &mut deposed, fetch);
-    // It leads for a while without any follower fetching.
+    // `deposed` leads epoch 2 and writes records that no follower fetches.
     deposed.lead(2, &[FOLLOWER]);
     deposed.write(3);
     leader.lead(3, &[]);
@@ -346,8 +346,8 @@ fn records_wait_for_the_latest_epochs_file_job() {
     let fetch = follower.follow(4);
     let records = fetch_response(&leader, fetch, 100).unwrap();
     follower.step([Input::Replicate(records.clone())]);
-    // Before epoch 4 is durable, another leader makes the follower drop it and then sends the same
-    // records.
+    // Before epoch 4 is durable in the epochs file, the leader of epoch 5 makes the follower
+    // truncate that epoch, and then sends the same records again.
     let fetch = follower.follow(5);
     follower.run(Input::Diverged(Diverged {
         fetch,

@@ -100,7 +100,7 @@ fn a_pending_proposal_does_not_satisfy_the_minimum_isr() {
     assert_eq!(
         leader.replica.high_watermark(),
         at(0),
-        "another one may be eligible"
+        "no commit yet: another replica may still be eligible to lead"
     );
     leader.lead_with(1, &[FOLLOWER], &[]);
     assert_eq!(leader.replica.high_watermark(), at(3));
@@ -138,7 +138,7 @@ fn a_follower_far_behind_resets_to_the_leaders_first_replicable_offset() {
     for _ in 0..9 {
         leader.write(3);
     }
-    // In the middle of a batch.
+    // Offset 18 is in the middle of a batch.
     let (ticket, before) = (Ticket(99), Some(at(18)));
     leader.run(Input::DeleteRecords { ticket, before });
     while leader.replica.reclaim(10).unwrap() {}

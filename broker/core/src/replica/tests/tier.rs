@@ -4,13 +4,13 @@ use headwater_log::sim::{Fault, SimOp};
 
 use super::*;
 
-/// Records per segment.
 const RECORDS: u64 = 10;
 /// Time between the appends of two segments.
 const MINUTE_MS: u64 = 60_000;
 
-/// A tiered topic that keeps local copies as long as the records. The replica's own retention would
-/// delete every sealed segment at once.
+/// Returns the configuration of a tiered topic without a local retention limit. Its total retention
+/// is one byte, so the replica would delete every sealed segment at once if it applied that
+/// retention itself.
 fn tiered() -> ReplicaConfig {
     let mut config = config(Durability::Fsync);
     config.tiering = true;
@@ -19,7 +19,8 @@ fn tiered() -> ReplicaConfig {
     config
 }
 
-/// A replica with this many sealed segments, a minute apart, and an active one.
+/// Returns a replica with `sealed` sealed segments and an active one, each written a minute after
+/// the previous one.
 fn filled(config: ReplicaConfig, sealed: u64) -> Harness {
     let mut harness = Harness::new(Durability::Fsync);
     harness.step([Input::Configure(config)]);
@@ -149,7 +150,8 @@ fn local_copies_follow_local_retention() {
     };
     let mut harness = filled(by_age, 4);
     harness.settle(head(4));
-    // Appended five, four, three and two minutes ago, with one minute of uncertainty.
+    // The sealed segments were written five, four, three and two minutes ago. A segment's age is
+    // known only to within one minute.
     assert_eq!(harness.settle(Input::Tick), (0, 2, 3));
 
     let mut harness = filled(tiered(), 4);
@@ -207,7 +209,8 @@ fn a_suspect_wall_clock_suspends_local_retention_by_age() {
     assert_eq!(
         harness.settle(Input::Tick),
         (0, 4, 1),
-        "bytes need no clock: the active segment is enough"
+        "retention by size does not depend on the clock, and the active segment alone exceeds \
+         the limit"
     );
     let mut harness = filled(both, 4);
     harness.settle(head(4));
@@ -220,11 +223,11 @@ fn the_planner_owns_total_retention_of_a_tiered_topic() {
     assert_eq!(
         harness.settle(Input::Tick),
         (0, 0, 5),
-        "its own retention would leave the active segment"
+        "retention applied by the replica itself would leave only the active segment"
     );
     harness.settle(eager(2));
     assert_eq!(harness.settle(retain(1)), (1, 2, 3));
-    assert_eq!(harness.settle(retain(1)), (1, 2, 3), "it is there already");
+    assert_eq!(harness.settle(retain(1)), (1, 2, 3), "the log start is already at this offset");
     assert_eq!(harness.settle(retain(0)), (1, 2, 3), "it never goes back");
     assert_eq!(
         harness.settle(retain(3)),
@@ -321,9 +324,11 @@ fn a_leader_that_lost_tiered_records_continues_after_them() {
     assert_eq!(view.leader_epoch, Some(LeaderEpoch(1)));
 }
 
-/// A replica with four segments of epoch 1, `committed` of them known to be committed, wins an
-/// unclean election. The tier holds two segments. Returns its local start and log end once it
-/// serves.
+/// Lets a replica win an unclean election, and returns its local start and log end once it serves
+/// requests.
+///
+/// The replica has four sealed segments of epoch 1, of which the first `committed` are known to be
+/// committed. The tier holds two segments.
 fn after_unclean_election(
     committed: u64,
     tier_epoch: u32,

@@ -88,7 +88,8 @@ fn for_each_page(
     }
 }
 
-/// A file. A clean page that differs from the device was lost by a failed sync.
+/// The contents of a file, in the page cache and on the device. If a page is not dirty but differs
+/// between the two, a failed sync has lost its update.
 #[derive(Clone, Default)]
 pub(super) struct Content {
     /// The page cache.
@@ -96,7 +97,8 @@ pub(super) struct Content {
     device: Image,
     /// Pages that the next sync writes to the device.
     dirty: BTreeSet<usize>,
-    /// Inclusive ranges of unsynced file lengths, any of which may survive power loss.
+    /// The lengths that the file has had since the last sync, as inclusive ranges. After power loss
+    /// the file may have any of these lengths.
     unsynced_lens: Vec<(u64, u64)>,
 }
 
@@ -283,7 +285,8 @@ impl Content {
     }
 }
 
-/// Builds a torn page: the first bytes of `head`, and the rest of `tail`.
+/// Builds a torn page: the bytes before a random position come from `head`, and the remaining bytes
+/// from `tail`.
 fn torn(head: Option<Page>, tail: Option<Page>, rng: &mut Rng) -> Page {
     let mut page = tail.unwrap_or_else(|| Arc::new([0; PAGE_BYTES]));
     let split_at = rng.below(PAGE_BYTES as u64 + 1) as usize;

@@ -106,7 +106,8 @@ pub struct FaultId(usize);
 
 #[derive(Clone, Default)]
 pub(super) struct Faults {
-    /// Each fault with its counts of matching calls and of failed calls.
+    /// Each injected fault, with the number of calls that matched it and the number of calls that
+    /// it made fail.
     armed: Vec<(Fault, u64, u64)>,
 }
 

@@ -341,8 +341,9 @@ impl Tree {
         for change in &mut self.changes {
             change.unsynced.remove(&dir);
         }
-        // Earlier changes to the same entries become durable too; applied later, they would undo
-        // this one.
+        // A change that becomes durable also makes all earlier changes to the same directory
+        // entries durable. Otherwise an earlier change could be applied afterwards and undo the
+        // newer one.
         let mut entries = BTreeSet::new();
         let mut durable: Vec<Change> = Vec::new();
         for change in std::mem::take(&mut self.changes).into_iter().rev() {

@@ -35,7 +35,9 @@ pub(super) enum Encoding {
 }
 
 impl Encoding {
-    /// The level never falls, and a broker that reads only JSON cannot run at [`SAFETY_LEVEL`].
+    /// Returns the encoding for requests at this feature level. Protobuf is safe from
+    /// [`SAFETY_LEVEL`] on, because a broker that reads only JSON cannot run at that level and the
+    /// level is never lowered.
     pub(super) fn for_level(feature_level: u32) -> Encoding {
         if feature_level >= SAFETY_LEVEL {
             Encoding::Protobuf
@@ -66,7 +68,8 @@ pub(super) fn decode<P, T: Proto<P> + Legacy>(
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum DecodeError {
-    /// Protobuf drops a `oneof` case that the reader does not know, so the two cannot be told apart.
+    /// A field is absent, or holds a `oneof` case that this version does not know. Protobuf drops
+    /// unknown cases, so the two are indistinguishable.
     #[error("{0} is missing or of an unknown kind")]
     Missing(&'static str),
     #[error("invalid {name}: {reason}")]

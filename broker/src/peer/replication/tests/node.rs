@@ -1,4 +1,5 @@
-//! The replicating part of a broker: partitions, storage threads and the reconciler.
+//! A test broker with only the parts that replication needs: partitions, storage threads and the
+//! reconciler.
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::SocketAddr;
@@ -111,12 +112,12 @@ pub(super) struct Nodes {
 pub(super) struct Node {
     pub(super) id: BrokerId,
     pub(super) peer: Peer,
-    /// The proxy through which other brokers reach it.
+    /// The proxy through which other brokers reach this one.
     pub(super) relay: Relay,
     image: Arc<ArcSwap<Image>>,
     registry: Arc<Registry>,
     reconciler: Mutex<Reconciler>,
-    /// The ISR changes that its leaders propose.
+    /// The ISR changes that this broker's partition leaders propose.
     pub(super) in_sync: Arc<InSyncProposals>,
     peers: Arc<Peers>,
     dir: tempfile::TempDir,
@@ -250,7 +251,8 @@ impl Node {
             fetches,
             registry: registry.clone(),
             connect: Arc::new(connect),
-            // Smaller than many responses, so that all tests show that those still arrive.
+            // Smaller than many responses, so that every test also checks that a response larger
+            // than the budget still arrives.
             memory: FollowerMemory::new(64 << 10),
         };
         runtime.spawn(followers.run(std::future::pending()));

@@ -96,7 +96,8 @@ fn full_disk(records: u64, reserve: &str, free_bytes: u64) -> SimDisk {
         partition(&broker).append_one().unwrap();
     }
     let crashed = disk.crash(Survival::Nothing);
-    // Space that was only preallocated does not survive a simulated power loss.
+    // Copy the reserve file to the crashed disk, because space that was only preallocated does not
+    // survive a simulated power loss.
     let reserve = Path::new("reserve");
     crashed.put(reserve, &disk.read(reserve).unwrap());
     let space = crashed.space().unwrap();

@@ -20,9 +20,9 @@ pub(super) enum MemberEvent {
     },
     /// The client grants this many more bytes of credit.
     Credit(i64),
-    /// The client continues this partition at this offset.
+    /// The client seeks to this offset in this partition.
     Seek(PartitionKey, Offset),
-    /// Exactly these partitions are paused.
+    /// Replaces the set of paused partitions. All others are resumed.
     Pause(BTreeSet<PartitionKey>),
     /// A message to send to the client.
     Send(Message),

@@ -45,7 +45,8 @@ pub(super) struct Member {
 /// A member's initial state after joining.
 pub(super) struct InitialAssignment {
     assignment: Assignment,
-    /// The offsets at which a returning member resumes the partitions it has kept.
+    /// For a member that rejoins, the offsets at which it resumes the partitions that are still
+    /// assigned to it.
     positions: HashMap<PartitionKey, Offset>,
 }
 
@@ -212,7 +213,8 @@ impl Member {
             heartbeat => heartbeat.map(drop),
         };
         match result {
-            // The next heartbeat retries, unless the coordinator has moved to another broker.
+            // If the coordinator has moved to another broker, end the stream. If it is only
+            // temporarily unavailable, ignore the error; the next heartbeat retries.
             Err(error @ BrokerError::NotCoordinator { .. }) => Err(error),
             Err(error) if error.reason() == Reason::NotCoordinator => Ok(()),
             result => result,

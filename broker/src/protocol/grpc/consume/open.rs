@@ -23,7 +23,8 @@ use crate::runtime::limits::RESPONSE_BYTES_DEFAULT;
 use crate::runtime::memory::HeldMemory;
 use crate::storage::partition::read::Position;
 
-/// A session survives two missed heartbeats.
+/// Number of heartbeats per session timeout, chosen so that a session survives two missed
+/// heartbeats.
 const HEARTBEATS_PER_SESSION: u32 = 3;
 
 /// The validated options of a `ConsumeOpen` message.
@@ -32,7 +33,7 @@ pub(super) struct ConsumeOptions {
     pub(super) join: Join,
     /// Start position for partitions in which the group has no offset.
     pub(super) start: Position,
-    /// The previous offsets of a returning member.
+    /// The offsets that a rejoining member had reached before it reconnected.
     pub(super) positions: HashMap<PartitionKey, Offset>,
     pub(super) cursor_reader: CursorReader,
     pub(super) credit_bytes: i64,

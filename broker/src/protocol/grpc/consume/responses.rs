@@ -36,11 +36,11 @@ pub(super) struct Responses {
     /// Messages to send before more records are read.
     outbox: VecDeque<Message>,
     cursors: Cursors,
-    /// Not read until the client resumes them.
+    /// Cursors of paused partitions, which are not read until the client resumes them.
     paused: Vec<Cursor>,
-    /// Not read until the client seeks to another offset.
+    /// Cursors whose last read failed. They are not read until the client seeks to another offset.
     failed: Vec<Cursor>,
-    /// Read by the client directly from their leaders.
+    /// Assigned partitions that the client reads directly from their leaders.
     remote: Vec<RemoteRead>,
     /// Bytes of records that the client can still accept.
     credit_bytes: i64,
@@ -90,7 +90,8 @@ impl Responses {
     async fn next(&mut self) -> Result<Option<Message>, BrokerError> {
         let heartbeat_at = Instant::now() + HEARTBEAT_DEFAULT;
         loop {
-            // If this broker is isolated, the group already has another coordinator.
+            // Ask the client to reconnect if this broker is shutting down, or is isolated from the
+            // quorum, in which case the group already has another coordinator.
             if *self.draining.borrow() || *self.contact.borrow() == Contact::Isolated {
                 let reconnect_after_ms = DRAIN_RECONNECT.as_millis() as i64;
                 let draining = v1::SubscribeDraining { reconnect_after_ms };
@@ -255,8 +256,8 @@ impl Responses {
                 }
                 Err(error) => {
                     let key = cursor.partition.key();
-                    // Members look up the leader again after NOT_LEADER, but report other errors to
-                    // the application.
+                    // Report any failover error as NOT_LEADER. Clients look up the leader again
+                    // after that error, but pass other errors on to the application.
                     let error =
                         if self.broker.is_failover(&error) && error.reason() != Reason::NotLeader {
                             BrokerError::Rejected {

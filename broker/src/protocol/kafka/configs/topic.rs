@@ -26,7 +26,7 @@ pub(super) struct Defaults {
 }
 
 impl Defaults {
-    /// `two_in_sync` is whether the cluster requires a minimum ISR of two.
+    /// `two_in_sync` is whether the default minimum ISR size is two instead of one.
     pub(super) fn new(caller: &Caller, two_in_sync: bool) -> Defaults {
         let settings = &caller.settings;
         let convert = |config: EffectiveConfig| match settings.tier {
@@ -79,7 +79,8 @@ pub(in crate::protocol::kafka) fn of_topic(
 ) -> impl Iterator<Item = DescribeConfigsResourceResult> {
     let defaults = Defaults::new(caller, topic.default_min_in_sync_is_two);
     let mut config = topic.config.clone();
-    // The native setting may be true without a tier, and has no effect then.
+    // Headwater's own `tiering` setting may be true on a broker that has no tier. It has no effect
+    // there, so it is not reported.
     let has_tier = caller.settings.tier.is_some();
     config.tiering = config.tiering.filter(|tiering| has_tier || !tiering);
     KAFKA_KEYS.iter().filter_map(move |key| {

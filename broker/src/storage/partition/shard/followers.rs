@@ -9,9 +9,9 @@ use super::Shard;
 use crate::runtime::limits::{SHARD_TICK_FOLLOWERS, SHARD_TICK_FULL};
 
 impl Shard {
-    /// Handles a follower's fetch. The follower may learn of a new leader before the leader itself
-    /// does, or may not be a known replica yet, so the fetch is kept and replayed at the next role
-    /// change.
+    /// Handles a follower's fetch. The fetch is also saved and replayed at the next role change,
+    /// because it may have arrived too early: the follower may learn of a new leader before the
+    /// leader itself does, or may not be a known replica yet.
     pub(super) fn on_follower_fetch(&mut self, key: PartitionKey, by: Peer, fetch: Fetch) {
         if let Some(slot) = self.slots.get_mut(&key) {
             slot.last_fetches

@@ -90,7 +90,8 @@ impl Shard {
             .storage
             .with_reserve(|| Log::open(&env.log, key, config.clone(), now, open.clean))?;
         if let Some(tiered) = open.tiered.filter(|_| report.start_lost) {
-            // The damaged file lost the log start, but the tier still has older records.
+            // The log start offset was lost with its damaged file. The tier still has records older
+            // than the local segments, so restore the log start from the tier.
             log.restore_start(tiered.start)?.run()?;
         }
         Ok((log, report))
@@ -113,8 +114,9 @@ impl Shard {
         }
     }
 
-    /// Notifies the callers waiting for closed partitions, unless a running round may still sync
-    /// their files by name. Later rounds never include them.
+    /// Notifies the callers that wait for partitions to close. Does nothing while a sync round is
+    /// running, because that round may still access those partitions' files by path. Later rounds
+    /// never include a closed partition.
     pub(super) fn notify_closed(&mut self) {
         if !self.round_running {
             for done in self.closing.drain(..) {

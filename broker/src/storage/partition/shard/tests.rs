@@ -1,5 +1,5 @@
-//! Tests a shard whose disk is full, with and without copies in the tier, or is slow while a
-//! partition is closed.
+//! Tests of a shard on a full disk, with and without copies in the tier, and on a disk that is slow
+//! while a partition is being closed.
 
 mod gated;
 mod roles;
@@ -307,7 +307,7 @@ fn gated() -> (Fixture, Arc<Gate>) {
 #[test]
 fn closing_a_partition_waits_for_syncs_of_its_files() {
     let (fixture, gate) = gated();
-    // The first record needs directory syncs, for the epochs file that precedes it.
+    // The first append also writes the epochs file, which needs directory syncs. Block those.
     let closed = gate.open.write().unwrap();
     gate.reached.store(false, Ordering::SeqCst);
     std::thread::scope(|scope| {

@@ -1,17 +1,20 @@
 //! Truncates a follower's log where it diverges from the leader's.
 //!
-//! Truncation lowers the partition's sync mark, and the syncer writes a round's marks after it has
-//! reported the round as done. A log is therefore truncated only when no round is running and the
-//! last round's marks are written. An empty round, which the syncer starts only after writing them,
-//! signals that.
+//! Truncation lowers the partition's sync mark. The syncer writes a round's marks after it has
+//! reported the round as done, so a late write could raise the mark again. A log is therefore
+//! truncated only when no round is running and the last round's marks are written.
+//!
+//! To find out when that is, the shard sends an empty round. The syncer completes it only after it
+//! has written the previous round's marks.
 
 use super::Shard;
 use crate::storage::partition::round::Round;
 
 impl Shard {
-    /// Runs the pending truncations, unless the syncer may be working on one of these logs. Blocks
-    /// for several syncs, which is acceptable because truncation is rare and changes all state
-    /// about the log's end.
+    /// Runs the pending truncations, unless the syncer may be working on one of these logs.
+    ///
+    /// This blocks the shard for several syncs. That is acceptable because truncation is rare, and
+    /// it must update all state about the log's end together.
     pub(super) fn truncate_logs(&mut self) {
         if self.round_running || self.marks_are_due || self.env.storage.has_failed() {
             return;

@@ -1,5 +1,5 @@
-//! The HTTP client for all cloud stores. Built here because opendal's own panics if it cannot be
-//! built.
+//! The HTTP client for all cloud stores. It is built here because opendal panics if it cannot build
+//! its default client.
 
 use std::time::Duration;
 
@@ -10,8 +10,9 @@ use opendal_http_transport_reqwest::ReqwestTransport;
 /// A server that does not accept a connection within this time is considered down.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Builds the transport. With `encrypted`, verifies servers against the system's root certificates,
-/// or Mozilla's if the system has none, as in an image that contains only our binaries.
+/// Builds the HTTP transport. With `needs_tls`, servers are verified against the system's root
+/// certificates. If the system has none, as in a container image that holds only our binaries,
+/// Mozilla's are used.
 pub(super) fn transport(encrypted: bool) -> anyhow::Result<HttpTransporter> {
     // Fails harmlessly if the process has already installed a provider.
     drop(rustls::crypto::ring::default_provider().install_default());

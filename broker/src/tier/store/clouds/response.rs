@@ -7,11 +7,12 @@ use http::{HeaderMap, Response, StatusCode, header};
 use opendal::{ErrorKind, HttpBody};
 use serde::Deserialize;
 
-/// Passes a response about an object through unchanged. Converts one about the store into an error
-/// with a [`StoreFault`].
+/// Returns the response unchanged unless it indicates a problem with the store as a whole. In that
+/// case, returns an error whose source is a [`StoreFault`].
 pub(super) async fn classify(response: Response<HttpBody>) -> opendal::Result<Response<HttpBody>> {
     let status = response.status();
-    // Proxies in front of a store return HTML error pages while it is down, so exclude 5xx.
+    // An HTML page means that the endpoint is not an object store. The exception is status 5xx: a
+    // proxy in front of a real store returns such a page while the store is down.
     if is_html(response.headers()) && !status.is_server_error() {
         let detail = format!(
             "received a web page ({status}) instead of an object store response: a login page, \

@@ -1,7 +1,7 @@
 //! Signs and sends store requests, and classifies their responses.
 //!
-//! opendal could sign them, but treats every credential error as missing credentials. Here a
-//! transient failure of the credential provider is retried.
+//! opendal can sign requests itself, but it treats every credential error as missing credentials.
+//! Signing here allows a transient failure of the credential provider to be retried.
 
 use std::error::Error;
 
@@ -44,7 +44,8 @@ impl<C: SigningCredential> HttpTransport for SigningTransport<C> {
             .sign(&mut parts, None)
             .await
             .map_err(|error| signing_error(&error))?;
-        // The client sets this itself, as the HTTP version requires.
+        // Signing adds a `Host` header. Remove it, because the HTTP client sets the host itself in
+        // the form that the HTTP version requires.
         parts.headers.remove(header::HOST);
         let response = self.http.fetch(Request::from_parts(parts, body)).await?;
         response::classify(response).await

@@ -13,8 +13,9 @@ use super::super::credentials::Credentials;
 /// The OAuth scope that the tier needs for Google Cloud Storage.
 const GOOGLE_SCOPE: &str = "https://www.googleapis.com/auth/devstorage.read_write";
 
-/// An ordered chain of credential providers. The first configured one is final even if it fails:
-/// falling back would make the broker use another identity, for hours.
+/// An ordered chain of credential providers. If a provider is configured but fails, the error is
+/// returned and later providers are not tried. Falling back would make the broker use another
+/// identity for hours, until those credentials expire.
 #[derive(Debug)]
 pub(super) struct Sources<C>(Vec<Source<C>>);
 
@@ -33,12 +34,14 @@ impl<C: Debug + Send + Sync + Unpin + 'static> ProvideCredential for Sources<C> 
     }
 }
 
-/// The machine's role, from the cloud's metadata service. Most machines outside a cloud have no
-/// such service, so a failure is an error only if it has responded before.
+/// Provides the credentials of the machine's role, from the cloud's instance metadata service.
+/// Machines outside a cloud usually have no such service, so a failure counts as "no credentials"
+/// unless the service has responded before.
 #[derive(Debug)]
 struct MachineRole<P> {
     role: P,
-    /// Environment variables that configure the pod's own identity.
+    /// Environment variables that configure an identity for the pod. If one is set, falling back to
+    /// the machine's role is an error.
     pod_identity_vars: &'static [&'static str],
     has_responded: AtomicBool,
 }

@@ -43,7 +43,7 @@ impl Inner {
         };
         let entries = names.into_iter().filter_map(|(name, is_dir)| {
             let end = if is_dir { "/" } else { "" };
-            // Foreign files are listed too, which is harmless.
+            // Files created by other programs are listed too, which is harmless.
             let entry = format!("{directory}{name}{end}");
             (entry != format!("{}/", key::TEMP_DIR)).then_some(entry)
         });

@@ -5,11 +5,12 @@ use std::sync::{Mutex, PoisonError};
 
 use opendal::Lister;
 
-/// The number of listings that a broker runs concurrently.
+/// Maximum number of paused listings in the cache. It matches the number of listings that a broker
+/// runs concurrently.
 const LISTINGS_KEPT: usize = 16;
 
-/// One open listing per prefix, each paused after a full page. Restarting from the beginning would
-/// make each page cost as much as all earlier ones.
+/// One open listing per prefix, each paused after a full page. Without this cache, every page would
+/// have to list all earlier keys again to find its starting point.
 #[derive(Default)]
 pub(super) struct ListingCache(Mutex<VecDeque<Listing>>);
 
@@ -21,7 +22,8 @@ pub(super) struct Listing {
 }
 
 impl ListingCache {
-    /// Removes the listing of this prefix, and returns it only if it resumes after `after`.
+    /// Removes the cached listing of this prefix. Returns it only if it was paused at exactly the
+    /// key `after`.
     pub(super) fn take(&self, prefix: &str, after: Option<&str>) -> Option<Lister> {
         let mut listings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let at = listings

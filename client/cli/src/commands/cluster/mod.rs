@@ -35,7 +35,7 @@ pub(crate) enum Command {
     /// Restart one broker of a running local cluster
     #[cfg(feature = "embedded")]
     Restart(local::RestartArgs),
-    /// One of the brokers that `start` starts
+    /// Run a single broker; used internally by `cluster start`
     #[cfg(feature = "embedded")]
     #[command(hide = true)]
     RunBroker(local::BrokerArgs),
@@ -155,7 +155,7 @@ impl Printable for ClusterView {
             ),
             (
                 "namespace",
-                format!("{} (of bare names)", self.default_namespace),
+                format!("{} (for unqualified names)", self.default_namespace),
             ),
             (
                 "largest batch",

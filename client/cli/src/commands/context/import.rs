@@ -60,9 +60,9 @@ pub(super) async fn resolve(args: Args, session: &Session) -> Outcome<(Context, 
     Ok((context, !args.no_use))
 }
 
-/// Returns the kubeconfig path if exactly one was specified, because the same context name may mean
-/// a different cluster in another file. A list of paths is not stored; `KUBECONFIG` keeps providing
-/// it.
+/// Returns the kubeconfig path to store in the context, if exactly one path was specified. The path
+/// is needed because the same kube context name may refer to a different cluster in another file. A
+/// list of paths is not stored: later commands read it from `KUBECONFIG` again.
 fn kubeconfig_to_store(
     flag: Option<PathBuf>,
     variable: Option<std::ffi::OsString>,

@@ -99,7 +99,7 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
                 contexts.current = None;
             }
             contexts.save(&path)?;
-            session.ui.note(format!("context {name} is forgotten"));
+            session.ui.note(format!("context {name} removed"));
         }
         Command::List(args) => return print(args.output, &contexts),
         Command::Show(args) => return print(args.output, &TargetView::from(session.target()?)),

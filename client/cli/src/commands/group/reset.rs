@@ -88,7 +88,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     )?;
     let failed = reset(false).await?.failed();
     if failed > 0 {
-        let what = format!("not moved: {}", pluralize(failed, "partition"));
+        let what = format!("the reset failed for {}", pluralize(failed, "partition"));
         return Err(Failure::new(what).exit(Exit::Partial));
     }
     session.ui.note(format!("{name} moved"));

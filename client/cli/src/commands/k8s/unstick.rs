@@ -39,7 +39,7 @@ pub(super) struct Args {
     yes: bool,
 }
 
-/// A resource that carries our finalizer.
+/// A resource that has Headwater's finalizer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct StuckResource {
     kind: Kind,
@@ -69,7 +69,8 @@ impl Kind {
 pub(super) async fn run(args: Args, kubernetes: &Kubernetes, session: &Session) -> Outcome {
     let namespace = args.all_namespaces.namespace(kubernetes, session)?;
     let mut stuck = Vec::new();
-    // Topics first: they may be all that their Cluster is waiting for.
+    // Handle Topics first, because a Cluster's deletion may be blocked only by its remaining
+    // Topics.
     stuck.extend(find::<Topic>(kubernetes, namespace.as_deref(), Kind::Topic, args.all).await?);
     stuck.extend(find::<Cluster>(kubernetes, namespace.as_deref(), Kind::Cluster, args.all).await?);
     if stuck.is_empty() {
@@ -125,7 +126,8 @@ where
 {
     let api = kubernetes.api::<K>(namespace);
     let params = ListParams::default();
-    // List metadata only, so that a resource this version cannot deserialize is still released.
+    // List metadata only, so that the finalizer can be removed even from a resource that this
+    // version cannot deserialize.
     let request = api.list_metadata(&params);
     match kubernetes.call(&format!("list {kind:?}s"), request).await {
         Ok(list) => {
@@ -138,8 +140,8 @@ where
     }
 }
 
-/// Selects the objects that have our finalizer and are being deleted. With `all`, selects every
-/// object that has it.
+/// Selects the objects that have Headwater's finalizer and are being deleted. With `all`, also
+/// selects those that are not being deleted.
 fn select<'a>(
     objects: impl IntoIterator<Item = &'a ObjectMeta>,
     kind: Kind,

@@ -100,7 +100,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     report.print(args.output)
 }
 
-/// Generates the values of one run, and lets a reader verify those it receives.
+/// Generates the record values of one run, and lets a reader verify the values that it receives.
 #[derive(Clone)]
 struct Load {
     run: u16,
@@ -108,8 +108,9 @@ struct Load {
     values: Arc<Values>,
 }
 
-/// Width of the record index in a stamp. The run id is in the higher bits, the due time in the
-/// lower.
+/// Number of bits for the record index in a stamp, the 128-bit prefix that identifies a value. From
+/// the highest bits to the lowest, a stamp holds the run id, the record index, and the due time in
+/// nanoseconds.
 const INDEX_BITS: u32 = 48;
 
 impl Load {
@@ -120,8 +121,8 @@ impl Load {
         self.values.stamped(index, stamp.to_be_bytes())
     }
 
-    /// Returns the record's index and due time if the value belongs to this run.
-    /// [`is_intact`](Load::is_intact) checks its content.
+    /// Returns the record's index and due time if the value belongs to this run. The rest of the
+    /// value is checked by [`is_intact`](Load::is_intact).
     fn parse_stamp(&self, value: &[u8]) -> Option<(u64, Instant)> {
         let bytes: [u8; STAMP_BYTES] = value.get(..STAMP_BYTES)?.try_into().ok()?;
         let stamp = u128::from_be_bytes(bytes);
@@ -168,7 +169,7 @@ async fn send_and_consume(
 struct Reader {
     consumer: Consumer,
     load: Load,
-    /// Indexed by record index.
+    /// Whether each record has been received, indexed by record index.
     seen: Vec<bool>,
     latency: Histogram<u64>,
 }
@@ -183,7 +184,8 @@ impl Reader {
         }
     }
 
-    /// Reads until all records have arrived. `sent` provides the total once sending ends.
+    /// Reads until all records have arrived. The `sent` channel provides the total number of
+    /// records once sending has finished.
     async fn read(mut self, mut sent: watch::Receiver<Option<u64>>) -> Outcome<Reader> {
         let mut deadline = tokio::time::Instant::now();
         let mut expected = None;

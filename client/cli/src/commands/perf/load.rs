@@ -14,14 +14,15 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use super::failed;
 use crate::failure::{Failure, Outcome};
 
-/// Latency sampling interval at unlimited rate, where measuring every record would cost more than
-/// sending it.
+/// At an unlimited rate, latency is measured for only one in this many records, because measuring a
+/// record costs more than sending it.
 const SAMPLE_EVERY: u64 = 16;
 
-/// Number of pregenerated values, so that generating them is not measured.
+/// Number of values that are generated in advance, so that the time to generate them does not
+/// affect the measurement.
 const VALUE_POOL_SIZE: usize = 256;
 
-/// Size of the stamp at the start of a value.
+/// Size of the stamp: the prefix of a value that identifies its run, record index and due time.
 pub(super) const STAMP_BYTES: usize = 16;
 
 /// Higher latencies are clamped to this value.
@@ -49,9 +50,9 @@ pub(super) struct Pace {
 pub(super) struct Measurement {
     /// Number of records sent and acknowledged.
     pub(super) records: u64,
-    /// From the first due time to the last acknowledgement.
+    /// Time from the first record's due time to the last acknowledgement.
     pub(super) elapsed: Duration,
-    /// Time from due to acknowledged, in nanoseconds.
+    /// Time from each record's due time to its acknowledgement, in nanoseconds.
     pub(super) latency: Histogram<u64>,
 }
 
@@ -65,7 +66,7 @@ pub(super) fn record_latency(latency: &mut Histogram<u64>, took: Duration) {
     latency.saturating_record(nanos.max(1));
 }
 
-/// Values that do not compress well, like much real data that is already compact.
+/// A pool of record values that compress poorly, like real data that is already compactly encoded.
 pub(super) struct Values {
     pool: Vec<Bytes>,
 }
@@ -78,11 +79,12 @@ impl Values {
             state ^= state << 13;
             state ^= state >> 7;
             state ^= state << 17;
-            // 64 letters: every byte carries six random bits.
+            // An alphabet of 64 characters, so that every byte carries six random bits.
             b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
                 [(state >> 58) as usize]
         };
-        // Large values come from a smaller pool.
+        // Generate fewer values if they are large, so that the pool stays within 64 MiB or holds a
+        // single value.
         let count = VALUE_POOL_SIZE.min((64 << 20) / size.max(1)).max(1);
         let pool = (0..count)
             .map(|_| (0..size).map(|_| byte()).collect())
@@ -90,12 +92,13 @@ impl Values {
         Values { pool }
     }
 
-    /// The value of record `index`.
+    /// Returns the value of record `index`, without a stamp.
     pub(super) fn plain(&self, index: u64) -> Bytes {
         self.pool[(index % self.pool.len() as u64) as usize].clone()
     }
 
-    /// Like `plain`, but starting with `stamp`. A value shorter than the stamp grows to fit it.
+    /// Like `plain`, but the first bytes are replaced by `stamp`. A value shorter than the stamp
+    /// grows to fit it.
     pub(super) fn stamped(&self, index: u64, stamp: [u8; STAMP_BYTES]) -> Bytes {
         let plain = self.plain(index);
         let mut value = BytesMut::with_capacity(plain.len().max(STAMP_BYTES));
@@ -212,8 +215,8 @@ impl LoadThread {
             }
             let record = ProducerRecord::new(self.topic.clone(), value(index, due));
             let mut sending = pin!(self.producer.send(record));
-            // The buffer usually has space, and entering the runtime for each record would cost
-            // more than sending it.
+            // Poll once without blocking first. The producer's buffer usually has space, and
+            // entering the runtime for each record would cost more than sending the record.
             let sent = match sending.as_mut().now_or_never() {
                 Some(sent) => sent,
                 None => handle.block_on(sending),

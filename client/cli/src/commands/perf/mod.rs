@@ -1,8 +1,9 @@
 //! `headwater perf`: measures throughput and latency from a client.
 //!
-//! With `--rate` the load is open loop: each record has a scheduled send time, and latency is
-//! measured from that time, however late the record is actually sent. This avoids coordinated
-//! omission: a stalled broker or client shows in every record scheduled during the stall.
+//! With `--rate` the load is open loop: each record has a scheduled send time (its *due time*), and
+//! latency is measured from that time, however late the record is actually sent. This avoids
+//! coordinated omission: a stall in the broker or the client increases the latency of every record
+//! that was due during the stall.
 
 mod consume;
 mod e2e;

@@ -13,7 +13,7 @@ use crate::signal::interrupted;
 /// of different clusters can be compared.
 const PARTITIONS_DEFAULT: u32 = 6;
 
-/// The point at which a batch counts as stored.
+/// The condition under which a batch counts as stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum DurabilityArg {
     /// On the disk of every in-sync replica

@@ -57,7 +57,7 @@ enum InputFormat {
     Raw,
 }
 
-/// The point at which a batch is acknowledged.
+/// Acknowledgements that the producer requires for a batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum AcksArg {
     /// After every in-sync replica has stored it

@@ -37,7 +37,8 @@ impl Report<'_> {
         self.explain(failure.why(why))
     }
 
-    /// Extends a failure with what was stored before it and how to resume.
+    /// Extends a failure with a description of the records that were stored before it, and with
+    /// instructions for resuming.
     pub(super) fn explain(&self, failure: Failure) -> Failure {
         let sent = &self.sent;
         if sent.stored + sent.unknown == 0 {
@@ -55,7 +56,8 @@ impl Report<'_> {
         }
     }
 
-    /// Length of the contiguous stored prefix of the input, including skipped records.
+    /// Returns the number of records at the start of the input that are stored without a gap,
+    /// including skipped records.
     fn stored_prefix(&self) -> u64 {
         self.skipped + self.sent.contiguous
     }

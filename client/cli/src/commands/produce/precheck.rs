@@ -8,16 +8,18 @@ use jiff::Timestamp;
 
 /// A topic's record limits, as seen by the client.
 ///
-/// The broker rejects a batch as a whole, while batches for other partitions are still stored. A
-/// record that may be rejected is therefore sent alone, with a flush before and after it, so that
-/// only that record can be missing.
+/// The broker rejects a batch as a whole, but still stores the batches for other partitions, which
+/// would leave gaps in the stored input. A record that may be rejected is therefore sent in its own
+/// batch, with a flush before and after it, so that a rejection affects only that record.
 #[derive(Clone, Debug)]
 pub(crate) struct Precheck {
     /// Maximum time a timestamp may be ahead of the broker's clock.
     ahead_ms_max: i64,
-    /// Larger records are accepted only if they compress well.
+    /// Largest record size that is certain to be accepted. A larger record may exceed the topic's
+    /// limit, depending on how well it compresses.
     bytes_max: usize,
-    /// The broker's clock at its last append, and the local time that acknowledgement arrived.
+    /// The broker's append time from the latest acknowledgement, in milliseconds, and the local
+    /// time at which that acknowledgement arrived.
     clock: Option<(i64, Instant)>,
 }
 

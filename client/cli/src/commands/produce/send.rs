@@ -17,7 +17,7 @@ use crate::records::parsed::ParsedRecord;
 use crate::records::source::Chunk;
 use crate::ui::Ui;
 
-/// Maximum pending deliveries. The producer's buffer bounds their bytes.
+/// Maximum number of pending deliveries. Their total size is limited by the producer's buffer.
 const DELIVERIES_MAX: usize = 1 << 17;
 
 /// Default values for the fields of each record.
@@ -65,26 +65,28 @@ pub(crate) struct Sender {
 /// The outcomes of the records sent.
 #[derive(Debug, Default)]
 pub(crate) struct SendStats {
-    /// Number of records stored, to the extent that the chosen acks guarantee.
+    /// Number of records reported as stored. The strength of that guarantee depends on `--acks`.
     pub(crate) stored: u64,
-    /// Number of stored records before the first missing one.
+    /// Number of records stored before the first failure, in input order.
     pub(crate) contiguous: u64,
-    /// The line on which the last contiguous record starts.
+    /// Input line on which the last record before the first failure starts.
     pub(crate) contiguous_line: u64,
     /// Number of records whose outcome is unknown.
     pub(crate) unknown: u64,
     /// Input bytes consumed.
     pub(crate) bytes: u64,
-    /// Stored records by partition.
+    /// Number of stored records in each partition.
     pub(crate) partitions: BTreeMap<u32, u64>,
-    /// The first failure that was not caused by another, with the record's line number.
+    /// The first failure, with the record's line number. A `NotSent` error is only a consequence of
+    /// another record's failure, so any other error replaces it.
     pub(crate) failure: Option<(u64, Error)>,
     /// Time from the start to the last outcome.
     pub(crate) elapsed: Duration,
 }
 
 impl Sender {
-    /// `bar` counts bytes if it has a length, otherwise records.
+    /// Creates a sender. The progress bar `bar` counts input bytes if it has a length, and records
+    /// otherwise.
     pub(crate) fn new(
         producer: Producer,
         defaults: Defaults,
@@ -107,8 +109,8 @@ impl Sender {
         }
     }
 
-    /// Sends until the input ends, a record cannot be read, or one cannot be stored. If the future
-    /// is dropped, [`Sender::finish`] still counts the records already submitted.
+    /// Sends records until the input ends, a record cannot be read, or a record cannot be stored.
+    /// If the future is dropped, [`Sender::finish`] still counts the records already submitted.
     pub(crate) async fn send_all(
         &mut self,
         chunks: &mut mpsc::Receiver<Outcome<Chunk>>,
@@ -174,7 +176,8 @@ impl Sender {
         match self.producer.send(record).await {
             Ok(delivery) => self.deliveries.push_back((line, delivery)),
             Err(error) => {
-                // Count the earlier records first.
+                // Count the outcomes of the earlier records first, so that outcomes are counted in
+                // input order.
                 self.flush().await;
                 self.stats.count(line, Err(error));
             }
@@ -191,7 +194,8 @@ impl Sender {
 
     /// Waits until every submitted record has an outcome.
     async fn flush(&mut self) {
-        // Each delivery reports the same error for its own record.
+        // The result can be ignored, because each failed record also reports the error through its
+        // `Delivery`.
         let _ = self.producer.flush().await;
         self.count_completed();
     }
@@ -206,7 +210,7 @@ impl Sender {
     }
 
     fn count_oldest(&mut self, outcome: Result<RecordMetadata, Error>) {
-        let (line, _) = self.deliveries.pop_front().expect("it has an outcome");
+        let (line, _) = self.deliveries.pop_front().expect("the outcome belongs to the oldest pending delivery");
         if let (Some(precheck), Ok(stored)) = (&mut self.precheck, &outcome) {
             precheck.on_ack(stored);
         }
@@ -218,7 +222,7 @@ impl Sender {
 async fn oldest_outcome(
     deliveries: &mut VecDeque<(u64, Delivery)>,
 ) -> Result<RecordMetadata, Error> {
-    let (_, delivery) = deliveries.front_mut().expect("there is one");
+    let (_, delivery) = deliveries.front_mut().expect("the caller has checked that a delivery is pending");
     delivery.await
 }
 

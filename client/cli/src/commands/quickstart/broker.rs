@@ -56,12 +56,13 @@ impl LocalBroker {
             ("listen.client", &listen.to_string()),
             ("listen.kafka", &kafka.to_string()),
             ("listen.http", &http.to_string()),
-            // Programs written for Kafka usually expect this.
+            // Programs written for Kafka usually expect topics to be created automatically.
             ("topics.auto_create", "true"),
             // Sealed segments go to a directory next to the logs, so that the quickstart
             // demonstrates tiering.
             ("tier.url", "fs:"),
-            // A first experiment usually has a single consumer, so do not wait for more.
+            // A first experiment usually has a single consumer, so do not delay the first rebalance
+            // to wait for more members.
             ("groups.first_rebalance_delay", "0s"),
         ]);
         let settings = settings.map_err(|error| {
@@ -107,7 +108,7 @@ impl LocalBroker {
             .fix("check the disk, then start again: the data directory is checked and recovered")
     }
 
-    /// Syncs and closes everything.
+    /// Shuts the broker down gracefully, syncing and closing its files.
     pub(super) async fn stop(self) -> Outcome {
         let stopped = tokio::time::timeout(STOP_TIMEOUT, self.running.stop_for_exit()).await;
         let why = match stopped {

@@ -17,10 +17,10 @@ use crate::units::format_count;
 pub(super) const SAMPLE: &str =
     include_str!("../../../../../examples/data/flights-2013-01-01.ndjson");
 
-/// 12:00 of that day in New York, in milliseconds since the epoch.
+/// Noon on 2013-01-01 in New York, in milliseconds since the Unix epoch.
 pub(super) const NOON_MS: i64 = 1_357_059_600_000;
 
-/// An aircraft that flew four times that day.
+/// The example key: the tail number of an aircraft that has four flights in the sample.
 const KEY: &str = "N730MQ";
 
 /// Maps each line of the sample to its index.

@@ -1,4 +1,4 @@
-//! Two consumers that share the flights.
+//! The consumer group step of the tour: two consumers read the flights as members of one group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
@@ -37,7 +37,8 @@ impl Progress {
     }
 }
 
-/// Two consumers of one group share the flights; one leaves, and the other takes over.
+/// Reads the flights with two consumers of one group. One consumer leaves, and the other takes over
+/// its partitions.
 pub(super) async fn consume_as_group(console: &Console<'_>, client: &Client) -> Outcome {
     let started = Instant::now();
     let to_failure = failed("read as a group");

@@ -162,7 +162,8 @@ impl Console<'_> {
     }
 }
 
-/// Loads the sample and reads it back in five ways.
+/// Loads the sample, then reads it back in five ways: in full, by key, by timestamp, the last five
+/// records, and as a consumer group.
 async fn tour(console: &Console<'_>) -> Outcome {
     let config = console.session.client_config(&console.endpoint);
     let client = Client::connect(config)
@@ -220,8 +221,8 @@ async fn ensure_topic(console: &Console<'_>, admin: &Admin) -> Outcome<u64> {
     }
 }
 
-/// Fails early on a critical finding, such as a full disk. Producing would retry until the timeout
-/// instead.
+/// Fails early on a critical finding, such as a full disk. Without this check, the producer would
+/// retry until its timeout.
 async fn check_health(admin: &Admin) -> Outcome {
     let health = admin.health().await;
     check_findings(health.map_err(failed("inspect the new broker"))?.findings)
@@ -337,8 +338,8 @@ fn plan(from: StartPosition) -> ReadPlan {
     }
 }
 
-/// Counts the records at or after a timestamp. A read by time starts each partition at its first
-/// such record, but older ones may follow it.
+/// Counts the records at or after a timestamp. A read by timestamp starts each partition at the
+/// first such record, but later offsets may still hold older timestamps, which are not counted.
 struct CountSince {
     from_ms: i64,
     count: u64,

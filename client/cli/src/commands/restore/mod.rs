@@ -116,7 +116,8 @@ fn check_problems(view: &ReportView) -> Outcome {
     ))
 }
 
-/// Shows progress on a terminal. Otherwise it only reports the wait for the fence.
+/// Shows a progress bar on a terminal. Without a terminal, prints only a note about the wait that
+/// follows fencing the old cluster.
 #[derive(Clone)]
 struct RestoreProgress {
     bar: ProgressBar,

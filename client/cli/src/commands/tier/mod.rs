@@ -74,8 +74,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     }
 }
 
-/// Resolves the topics to query, where an empty list means all. Returns `None` if the selected
-/// namespace has no topics.
+/// Resolves the topics to query. An empty list in the result means all topics. Returns `None` if
+/// the selected namespace has no topics.
 async fn resolve_topics(
     admin: &Admin,
     target: &Target,

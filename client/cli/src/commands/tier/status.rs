@@ -10,7 +10,7 @@ use crate::output::{Printable, columns, key_values};
 use crate::timestamp::format_utc;
 use crate::units::{format_age, format_bytes, format_count, pluralize};
 
-/// The tier, and its partitions.
+/// The status of the tier and of each partition.
 #[derive(Serialize)]
 pub(super) struct StatusView {
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -17,7 +17,8 @@ use crate::session::Session;
 use crate::ui::Ui;
 use crate::units::{format_bytes, format_count, pluralize};
 
-/// Maximum problems shown. An emptied bucket yields one identical problem per object.
+/// Maximum number of problems shown. Without a limit, an emptied bucket would print the same
+/// problem for every object.
 const PROBLEMS_MAX: usize = 1000;
 
 /// Verify the objects in the tier; exit code 1 if any is missing, damaged or unchecked
@@ -53,7 +54,7 @@ pub(super) async fn run(args: Args, session: &Session) -> Outcome {
     {
         summary.partitions_unchecked = None;
     }
-    // Print the problems found before a failure too.
+    // Even if the verification failed midway, print the problems found up to that point.
     if outcome.is_ok() || verification.count > 0 {
         coverage.print(session, args.output.output, &verification)?;
     }
@@ -131,7 +132,7 @@ struct Verification {
     /// Number of problems, including those not shown.
     #[serde(skip)]
     count: usize,
-    /// Number of problems whose records are on no broker's disk.
+    /// Number of missing or damaged objects whose records are not on any broker's disk either.
     #[serde(skip)]
     lost: usize,
 }
@@ -155,7 +156,7 @@ struct SummaryView {
     bytes: i64,
     problems: i64,
     checksums: bool,
-    /// `None` if a broker of an older version checked only the partitions that it leads.
+    /// `None` if the broker runs an older version, which checks only the partitions that it leads.
     partitions_unchecked: Option<i64>,
 }
 

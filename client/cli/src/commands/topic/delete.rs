@@ -77,7 +77,8 @@ pub(super) async fn delete_topics(args: TopicArgs, session: &Session) -> Outcome
     session.ui.confirm(&prompt, args.yes)?;
     let mut failures = Vec::new();
     for topic in &topics {
-        // Delete by id, so that a topic recreated under the same name since the prompt is safe.
+        // Delete by id. If the topic was deleted and recreated under the same name since the
+        // prompt, the new topic is not deleted.
         match admin.delete_topic(&topic.name, Some(&topic.topic_id)).await {
             Ok(()) => session.ui.note(format!("{} deleted", topic.name)),
             Err(error) => failures.push(super::failed("delete", &topic.name, &error)),

@@ -223,7 +223,8 @@ pub(crate) async fn run(command: Command, session: &Session) -> Outcome {
     }
 }
 
-/// Prints the topic after a change, except as a table, which would only repeat the note.
+/// Prints the topic after a change. Prints nothing in table format, because the table would only
+/// repeat the message that reported the change.
 fn print_topic(output: OutputArgs, topic: &Topic) -> Outcome {
     match output.output {
         crate::output::Format::Table => Ok(()),

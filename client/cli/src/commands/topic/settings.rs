@@ -6,7 +6,8 @@ use clap::{Arg, ArgMatches, Command, Error};
 use headwater_client::types::TopicConfig;
 use headwater_settings::{Form, Setting, TOPIC_SETTINGS};
 
-/// Settings of a topic; each takes `default` to return to the broker's default.
+/// Topic settings. Each flag also accepts `default`, which resets the setting to the broker's
+/// default.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct SettingArgs {
     /// The values that were given.

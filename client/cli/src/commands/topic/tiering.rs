@@ -15,8 +15,8 @@ const UNITS: Units = Units {
     size: format_bytes,
 };
 
-/// Prints the effect of updating `paths` to `wanted`, and prompts if it is risky, unless `yes` is
-/// set.
+/// Prints the effect of setting the fields named in `paths` to their values in `wanted`. Prompts
+/// for confirmation if the change is risky, unless `yes` is set.
 ///
 /// Also sets `wanted.revision`, so that the update fails if the topic has changed since the
 /// preview.
@@ -42,7 +42,8 @@ pub(super) async fn preview(
     let Some(effect) = effect(&current, &updated) else {
         return Ok(());
     };
-    // If the status is unavailable, assume a tier: a needless warning is better than a missing one.
+    // If the status is unavailable, assume that the cluster has a tier: a needless warning is
+    // better than a missing one.
     let status = admin.tier_status(&[&before.name]).await;
     if status.is_ok_and(|status| status.tier.is_none()) {
         let note = "the cluster has no tier: this has no effect until the broker's setting tier.url \

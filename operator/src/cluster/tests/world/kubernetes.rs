@@ -38,7 +38,8 @@ impl World {
     pub(super) fn serve(&mut self, (method, path, body): RecordedRequest) -> (u16, Value) {
         let name = body["metadata"]["name"].as_str().unwrap_or_default();
         match method.as_str() {
-            // The operator lists nodes only by labels that deleted nodes had.
+            // The operator lists nodes only to search for the label of a deleted node, so the list
+            // is always empty.
             "GET" if path == "/api/v1/nodes" => return (200, json!({"metadata": {}, "items": []})),
             "GET" => return read(&self.objects, &path),
             "DELETE" => return self.delete_claim(&path, &body),
@@ -159,7 +160,7 @@ impl World {
                 is_wanted || !is_member,
                 "{name} is removed before it has left"
             );
-            // A terminating claim is protected only while its pod runs.
+            // A claim that is being deleted is kept only while its pod runs.
             let is_released = self.objects.get(&claim).is_some_and(is_terminating)
                 && self.storage_id(&name).is_none();
             if is_released {

@@ -50,7 +50,7 @@ fn only_members_of_the_current_generation_commit() {
         "{rejected}"
     );
 
-    // A member that must rejoin can still commit first.
+    // During the join phase, a member may still commit before it rejoins.
     let again = harness.join_classic(Join {
         member: Some(leader.member.clone()),
         ..join("a")

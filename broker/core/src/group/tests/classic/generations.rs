@@ -1,4 +1,5 @@
-//! From the first join to an assignment, and on to the next generation.
+//! The lifecycle of a generation: the first join, the assignment, and the rebalance into the next
+//! generation.
 
 use super::*;
 
@@ -12,7 +13,7 @@ fn members_join_and_each_receives_its_assignment_from_the_leader() {
     assert_eq!(
         harness.take_classic_response(first),
         None,
-        "others may follow the second one"
+        "the second join extends the initial rebalance delay"
     );
     assert_eq!(harness.group_state(), GroupState::Preparing);
     harness.advance(1_000);
@@ -41,7 +42,7 @@ fn members_join_and_each_receives_its_assignment_from_the_leader() {
     assert_eq!(
         harness.take_classic_response(other_sync),
         None,
-        "the leader has not decided"
+        "the leader has not sent the assignments yet"
     );
     let leader_sync = harness.sync(&leader, &[(&leader, "one"), (&other, "\0more\u{7f}")]);
     assert_eq!(harness.expect_synced(leader_sync).assignment, "one");

@@ -7,7 +7,7 @@ fn a_member_that_does_not_rejoin_in_time_is_removed() {
     let mut harness = Harness::new(&[("orders", 2)]);
     let [leader, other] = harness.stable_pair();
     let new = harness.join_classic(join("c"));
-    // They send heartbeats but do not rejoin.
+    // The existing members send heartbeats but do not rejoin.
     for _ in 0..29 {
         harness.advance(1_000);
         assert!(harness.heartbeat(&caller(&leader)).is_err());

@@ -60,7 +60,7 @@ pub(super) fn restart(image: &mut Image, broker: u32, lost_writes: LostWrites) {
     let known = image.broker(BrokerId(broker)).unwrap().incarnation;
     register.incarnations.insert(0, known);
     let Applied::BrokerRegistered(registered) = image.apply(&register.into()).unwrap() else {
-        panic!("it is a registration");
+        panic!("expected a broker registration");
     };
     assert!(!registered.rolled_back && registered.led_partitions.is_empty());
 }
@@ -213,7 +213,8 @@ fn report_log_end(image: &mut Image, broker: u32, leader_epoch: u32, offset: u64
     image.apply(&report).unwrap()
 }
 
-/// All three brokers lose power and restart. The third has not opened its partitions yet.
+/// Returns the image after all three brokers have lost power and restarted. Broker 3 is still
+/// fenced, because it has not opened its partitions yet.
 fn after_a_power_loss(durability: Durability, lost_writes: LostWrites) -> Image {
     let mut image = three_brokers();
     let change = update(&image, "orders", |update| {
@@ -246,7 +247,7 @@ fn after_a_power_loss_the_longest_log_leads_once_all_have_reported() {
         "already reported"
     );
     report_log_end(&mut image, 2, 0, 80);
-    assert_eq!(state(&image), leaderless, "the third may have more");
+    assert_eq!(state(&image), leaderless, "broker 3 may have a longer log");
 
     let mut other = image.clone();
     report_log_end(&mut other, 3, 0, 60);

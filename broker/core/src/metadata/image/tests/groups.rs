@@ -150,7 +150,7 @@ fn a_registration_raises_the_groups_topics_leader_epochs() {
     let mut image = with_groups(1);
     let applied = image.apply(&register(1, &[1, 9])).unwrap();
     let Applied::BrokerRegistered(registered) = applied else {
-        panic!("it is a registration");
+        panic!("expected a broker registration");
     };
     let groups_partitions = registered
         .led_partitions

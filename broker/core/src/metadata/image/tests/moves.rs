@@ -53,7 +53,7 @@ fn move_to(image: &mut Image, replicas: &[u32]) -> Applied {
     applied
 }
 
-/// The leader sets the ISR to itself and exactly these members.
+/// Makes `leader` propose an ISR that consists of itself and exactly `members`.
 fn set_isr(image: &mut Image, leader: u32, members: &[u32]) {
     let members: Vec<Peer> = members.iter().map(|id| peer(image, *id)).collect();
     let change = isr_change(image, leader, &members);
@@ -109,7 +109,7 @@ fn reordering_the_replicas_changes_the_leader_immediately() {
     let led_by_2 = "led by 2 under 1, in sync [1, 2, 3], eligible []";
     assert_eq!(state(&image), led_by_2);
     assert_eq!(move_to(&mut image, &[2, 1, 3]), Applied::NoChange);
-    // After a restart another replica leads, until the move is repeated.
+    // After broker 2 restarts, another replica leads until the same move is requested again.
     restart(&mut image, 2, LostWrites::None);
     unfence(&mut image, 2);
     set_isr(&mut image, 1, &[2, 3]);

@@ -27,7 +27,7 @@ fn replicas(image: &Image) -> Vec<Vec<u32>> {
     partitions(image).iter().map(numbers).collect()
 }
 
-/// The leader, broker 1, sets a partition's ISR to itself and these members.
+/// Makes the leader, broker 1, set a partition's ISR to itself and `members`.
 fn set_isr(image: &mut Image, index: u32, members: &[u32]) {
     let partition = &partitions(image)[index as usize];
     let change = InSyncChange {

@@ -59,7 +59,8 @@ fn set_followers(image: &mut Image, leader: u32, followers: &[u32]) {
     assert_eq!(propose_isr(image, leader, change), Ok(()));
 }
 
-/// The first partition's replicas, then those being added and removed.
+/// Returns three lists for the first partition: its current replicas, the replicas being added, and
+/// the replicas being removed.
 fn progress(image: &Image) -> [Vec<BrokerId>; 3] {
     let partition = image.partition(KEY).unwrap();
     let changes = partition.reassignment().map(|it| (it.adding, it.removing));

@@ -1,4 +1,5 @@
-//! Damaged replicas yield to healthy ones, but only if one exists.
+//! A damaged replica gives up leadership and its place in the ISR only if a healthy replica can
+//! take over.
 
 use super::elections::{
     KEY, fence, isr_change, propose_isr, restart, state, three_brokers, unfence,
@@ -17,7 +18,7 @@ fn command(image: &Image, broker: u32, condition: Condition) -> Command {
     })
 }
 
-/// Whether the report changed anything.
+/// Reports the condition of `broker`'s replica, and returns whether that changed the image.
 fn report(image: &mut Image, broker: u32, condition: Condition) -> bool {
     let applied = image.apply(&command(image, broker, condition));
     applied.unwrap() == Applied::ReplicasReported
@@ -60,7 +61,7 @@ fn a_damaged_leader_yields_and_returns_under_a_new_epoch() {
 fn a_damaged_replica_stays_in_sync_until_two_others_are() {
     let mut image = three_brokers();
     fence(&mut image, 3);
-    assert!(!report(&mut image, 1, Damaged), "writes need it");
+    assert!(!report(&mut image, 1, Damaged), "the ISR needs this replica to accept writes");
     unfence(&mut image, 3);
     assert!(
         report(&mut image, 1, Damaged),
@@ -71,7 +72,7 @@ fn a_damaged_replica_stays_in_sync_until_two_others_are() {
         "led by 2 under 1, in sync [1, 2], eligible []"
     );
     assert_eq!(next_repair(&image, 1, Damaged), None);
-    // 1 may have what 2 has lost.
+    // Broker 1 may still have the records that are damaged on broker 2.
     assert_eq!(
         next_repair(&image, 2, Damaged),
         Some(Repair::YieldLeadership)

@@ -18,7 +18,7 @@ fn new_cluster() -> Cluster {
     }
 }
 
-/// Two brokers, two topics, a deleted one, producers.
+/// An image with two brokers, two topics, one deleted topic and some producers.
 fn snapshot() -> Image {
     let mut image = cluster(2);
     create_topic(&mut image, "orders", 1, 2);
@@ -140,7 +140,7 @@ fn the_first_broker_of_a_restored_cluster_leads_every_partition() {
         ..
     }) = again
     else {
-        panic!("it is a registration");
+        panic!("expected a broker registration");
     };
     assert_eq!(led.len(), 3);
     image.apply(&register(4, &[1])).unwrap();

@@ -404,7 +404,7 @@ fn a_level_is_raised_only_as_far_as_all_brokers_support() {
     assert_rejected(&empty, raise, "FEATURE_LEVEL_UNKNOWN", message);
 }
 
-/// A released broker exits when it finds such an entry in the metadata log.
+/// Released brokers exit when they find a command that they cannot read in the metadata log.
 #[test]
 fn no_command_is_encoded_that_a_broker_cannot_read() {
     let mut image = Image::empty_at(6);

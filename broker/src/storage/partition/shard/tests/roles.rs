@@ -13,7 +13,8 @@ const OTHER: Peer = Peer {
 };
 
 impl Fixture {
-    /// Leads with a second in-sync replica, so nothing is committed until that one reports it.
+    /// Makes the replica a leader with a second in-sync replica, so that nothing is committed until
+    /// that follower has fetched it.
     fn lead(&self, epoch: u32) {
         let lead = Role::Lead {
             unclean: None,
@@ -72,7 +73,8 @@ fn a_truncated_record_never_reappears() {
     let fixture = Fixture::start_on(|_| Arc::new(disk.clone()));
     let key = fixture.handle.key;
     for round in 0..4 {
-        // Append more than a segment. Each truncation also removes some of it.
+        // Append more than one segment in each round. The truncation then removes part of what was
+        // appended.
         fixture.lead(2 + 2 * round);
         for _ in 0..8 {
             fixture.append().unwrap();
@@ -113,7 +115,7 @@ fn a_log_is_not_truncated_while_its_sync_mark_may_still_be_raised() {
     fixture.lead(2);
     fixture.append().unwrap();
     let closed = gate.marks.write().unwrap();
-    // This append is confirmed before its mark is written.
+    // This append is acknowledged even though the write of its sync mark is blocked.
     fixture.append().unwrap();
     fixture.truncate(3, 1);
     std::thread::sleep(Duration::from_millis(200));

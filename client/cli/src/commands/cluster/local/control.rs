@@ -1,6 +1,8 @@
-//! `headwater cluster restart`, and the socket through which it reaches the running `cluster start`.
+//! `headwater cluster restart`, and the control socket through which it talks to the running
+//! `cluster start` process.
 //!
-//! The request is a broker's number as two bytes. The response is a [`Response`] as JSON, up to the end of the stream.
+//! The request is the broker's number, encoded in two bytes. The response is a [`Response`] encoded
+//! as JSON, and ends when the stream closes.
 
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::MetadataExt as _;
@@ -103,7 +105,7 @@ fn socket_name(dir: &Path) -> io::Result<PathBuf> {
     Ok(path)
 }
 
-/// The listening side, in `cluster start`.
+/// Server side of the control socket. Runs in the `cluster start` process.
 pub(super) struct Control {
     listener: UnixListener,
     /// Connections whose request has not arrived yet.

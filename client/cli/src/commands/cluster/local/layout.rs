@@ -27,7 +27,8 @@ pub(super) struct Layout {
     pub(super) brokers: Vec<LocalBroker>,
 }
 
-/// One broker. Its configuration file, data directory and log are siblings, named after it.
+/// A broker of a local cluster. Its configuration file, data directory and log file are all in the
+/// cluster's directory, and are named after the broker.
 #[derive(Clone, Debug)]
 pub(super) struct LocalBroker {
     /// Starts at 1.
@@ -105,8 +106,10 @@ impl Layout {
         Ok((Layout { dir, brokers }, control))
     }
 
-    /// Returns the brokers to start immediately and those that join one at a time. An existing
-    /// cluster needs a majority to recover; a new one starts with a single broker.
+    /// Returns the brokers to start immediately, and the brokers that then join one at a time.
+    ///
+    /// All existing brokers start together, because the cluster needs a majority to recover. A new
+    /// cluster starts with a single broker.
     pub(super) fn start_order(&self) -> (Vec<&LocalBroker>, VecDeque<&LocalBroker>) {
         let is_known = |broker: &&LocalBroker| self.dir.join(broker.name()).exists();
         let (mut existing, new): (Vec<_>, Vec<_>) = self.brokers.iter().partition(is_known);

@@ -135,7 +135,8 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
             }
         }
     }
-    // Callers of `cluster restart` learn at once that the cluster stops.
+    // Close the control socket and the pending requests, so that callers of `cluster restart` learn
+    // immediately that the cluster is shutting down.
     drop((control, restarts));
     let stopping = Instant::now();
     tokio::select! {
@@ -153,7 +154,8 @@ pub(crate) async fn start(args: StartArgs, session: &Session) -> Outcome {
 /// Runs one broker until stdin closes, which also happens when the parent process exits.
 pub(crate) async fn run_broker(args: BrokerArgs) -> Outcome {
     let (raw, settings) = settings(&args.broker).map_err(|error| {
-        // One line, which `cluster start` repeats from the log.
+        // Keep the error on a single line: `cluster start` reads the last line of the broker's log
+        // and shows it to the user.
         Failure::usage(format!(
             "the broker cannot run with these settings: {error}"
         ))
@@ -238,8 +240,8 @@ impl Console<'_> {
         ))
     }
 
-    /// Returns the command that restarts `broker`. Its path is absolute, because another terminal
-    /// may be in another directory.
+    /// Returns the command that restarts `broker`. The command names the data directory by its
+    /// absolute path, because the user may run it from a different working directory.
     fn restart_command(&self, broker: &LocalBroker) -> String {
         let dir = &self.layout.dir;
         let dir = std::path::absolute(dir).unwrap_or_else(|_| dir.clone());

@@ -63,12 +63,12 @@ pub(super) fn assign(args: &LocalArgs, stored: &[Listen], count: u16) -> Outcome
 
 struct Ports {
     taken: BTreeSet<u16>,
-    /// Number of brokers.
     count: usize,
 }
 
 impl Ports {
-    /// Extends `addresses` to one for each broker, counting up from its first address or else from `default`.
+    /// Extends `addresses` until there is one for each broker. The search for free ports starts at
+    /// the first address in the list, or at `default` if the list is empty.
     fn fill(
         &mut self,
         addresses: &mut Vec<SocketAddr>,

@@ -19,8 +19,8 @@ const MEMORY_BYTES_MIN: u64 = 256 << 20;
 pub(super) struct Processes {
     running: Vec<Process>,
     exits: JoinSet<(u32, io::Result<ExitStatus>)>,
-    /// Path of this executable, cached at the first start: after a rebuild, the OS reports the
-    /// deleted file.
+    /// Path of this executable, cached when the first broker starts. If the binary is rebuilt
+    /// later, `current_exe` returns the path of the deleted file, which cannot be run.
     program: Option<PathBuf>,
 }
 
@@ -28,14 +28,15 @@ struct Process {
     broker: LocalBroker,
     id: u32,
     log: PathBuf,
-    /// The broker stops when this pipe closes, however the parent process exits.
+    /// The broker shuts down when this pipe closes. The pipe also closes if the parent process
+    /// crashes or is killed.
     stdin: Option<ChildStdin>,
 }
 
 /// A broker process that has exited.
 pub(super) struct Exited {
     pub(super) broker: LocalBroker,
-    /// Whether [`Processes::request_stop`] was called for it.
+    /// Whether the exit was requested through [`Processes::request_stop`].
     pub(super) was_requested: bool,
     pub(super) cause: String,
     pub(super) log: PathBuf,
@@ -81,8 +82,8 @@ impl Processes {
         let mut child = command
             .env("NO_COLOR", "1")
             .current_dir(&layout.dir)
-            // A separate process group keeps Ctrl-C from reaching the broker. This process stops
-            // it.
+            // A separate process group keeps Ctrl-C from reaching the broker. The parent process
+            // handles the signal and then stops the brokers.
             .process_group(0)
             .stdin(Stdio::piped())
             .stdout(Stdio::null())

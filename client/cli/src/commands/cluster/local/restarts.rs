@@ -12,8 +12,8 @@ use super::processes::{Exited, Processes};
 
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Pending restart requests. There can be several, because a broker may need another one to form a
-/// quorum.
+/// Pending restart requests. Several can be pending at once, because a restarted broker may not
+/// become ready until another broker is restarted and restores the quorum.
 #[derive(Default)]
 pub(super) struct Restarts {
     pending: Vec<(LocalBroker, Request)>,
@@ -33,7 +33,8 @@ impl Restarts {
         }
     }
 
-    /// Starts a broker that was stopped for a restart. Any other exit fails its restart.
+    /// Starts the broker again if it was stopped for a restart. If the exit was unexpected, fails
+    /// any pending restart request for that broker.
     pub(super) async fn on_exit(
         &mut self,
         exit: &Exited,
@@ -64,7 +65,8 @@ impl Restarts {
         }
     }
 
-    /// Brokers whose new process is running.
+    /// Returns the brokers that have a pending restart request and whose new process is already
+    /// running.
     pub(super) fn starting(&self, processes: &Processes) -> Vec<LocalBroker> {
         self.pending
             .iter()
@@ -75,8 +77,8 @@ impl Restarts {
     }
 }
 
-/// Polls `/readyz` until one of the brokers is ready. The cluster's broker list is no use here: it
-/// shows a killed broker as live until its session expires.
+/// Polls `/readyz` until one of the brokers is ready. The cluster's broker list cannot be used for
+/// this, because it shows a killed broker as live until its session expires.
 pub(super) async fn first_ready(brokers: Vec<LocalBroker>) -> LocalBroker {
     if brokers.is_empty() {
         return std::future::pending().await;

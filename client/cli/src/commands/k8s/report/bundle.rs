@@ -23,7 +23,8 @@ pub(super) struct Bundle {
 }
 
 impl Bundle {
-    /// Returns the value of a successful read. Otherwise records why `what` is missing.
+    /// Returns the value of a successful read. After a failed read, records the error under the
+    /// label `what` and returns `None`.
     pub(super) fn read<T>(&mut self, what: &str, read: Result<T, impl Into<Failure>>) -> Option<T> {
         let note = |failure| {
             self.read_errors
@@ -69,7 +70,8 @@ impl Bundle {
             .open(path)
             .map_err(failed)?;
         archive(file, directory, &files, now).map_err(|error| {
-            // The write error is the one to report.
+            // Remove the incomplete archive. A failure to remove it is ignored, so that the write
+            // error is the one reported.
             let _ = fs::remove_file(path);
             failed(error)
         })
@@ -81,8 +83,9 @@ impl Bundle {
         }
         self.texts.push(("summary.txt".to_owned(), summary));
         let mut redactor = Redactor::new();
-        // A message in one part may quote a credential from another, so redact all fields before
-        // any text.
+        // A message in one part may quote a credential from another part. Redact the fields of all
+        // documents first, so that the redactor knows every credential before it processes any
+        // text.
         for (_, document) in &mut self.documents {
             redactor.redact_fields(document);
         }

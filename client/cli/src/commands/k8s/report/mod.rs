@@ -1,6 +1,7 @@
 //! `headwater k8s report`: a support bundle without secrets.
 //!
-//! `resources` and `pods` collect the parts. `bundle` holds them, and writes each through `redact`.
+//! The `resources` and `pods` modules collect the parts of the bundle. The `bundle` module stores
+//! the parts, and passes each through `redact` before writing it.
 
 mod bundle;
 mod pods;

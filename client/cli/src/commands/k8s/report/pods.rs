@@ -101,7 +101,8 @@ async fn log(
     read_with_timeout(session, action, tail(log)).await
 }
 
-/// Keeps the newest complete lines that fit. The API's `limitBytes` would keep the oldest.
+/// Returns the newest complete lines that fit in `TEXT_BYTES_MAX`. The `limitBytes` parameter of
+/// the Kubernetes API is not used, because it keeps the oldest lines.
 async fn tail(log: impl AsyncRead) -> io::Result<String> {
     let (mut log, mut chunk) = (pin!(log), vec![0; 64 << 10]);
     let (mut kept, mut is_truncated) = (VecDeque::<u8>::new(), false);
@@ -129,7 +130,7 @@ async fn metrics(
     let mut connection = PodConnection::open(kubernetes, namespace, pod, HTTP_PORT).await?;
     let scrape = async {
         let (stream, mut response) = (&mut connection.stream, String::new());
-        // An HTTP/1.0 response has no chunks and ends with the connection.
+        // Use HTTP/1.0, so that the response is not chunked and ends when the connection closes.
         stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").await?;
         stream
             .take(TEXT_BYTES_MAX as u64)

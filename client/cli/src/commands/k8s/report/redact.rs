@@ -9,18 +9,20 @@ const REDACTED: &str = "REDACTED";
 
 /// Matches a credential's name, from the identifying keyword to the end of the name.
 const CREDENTIAL: &str = r"(?:secret|passw|passphrase|pwd|token|credential|authorization|signature|cookie|(?:access|account|api|private|shared|encryption)[_.-]?key)[\w.-]*";
-/// Suffixes of names that refer to a credential's location rather than its value.
+/// Suffixes of setting names that refer to a credential's location (such as `secret_file`) rather
+/// than hold its value.
 const REFERENCES: [&str; 4] = ["name", "file", "dir", "path"];
-/// Query parameters of `tier.url`.
+/// Query parameters of `tier.url` that hold no credentials and are not redacted.
 const PUBLIC_PARAMETERS: [&str; 3] = ["region", "endpoint", "account"];
-/// Prefixes of annotations whose values are kept. Any other may hold a credential or a copy of the
-/// whole object.
+/// Prefixes of annotations whose values are kept. Any other annotation may hold a credential or a
+/// copy of the whole object.
 const PUBLIC_ANNOTATIONS: [&str; 3] = [
     "headwater.dev/",
     "pv.kubernetes.io/",
     "volume.kubernetes.io/",
 ];
-/// Shorter credentials are not searched for in other text, where they would match ordinary words.
+/// Minimum length of a credential that is also searched for in other text. Shorter ones would match
+/// ordinary words.
 const KNOWN_BYTES_MIN: usize = 6;
 
 /// Whether a container's command is one of Headwater's programs.
@@ -28,7 +30,8 @@ pub(super) fn is_headwater_program(path: &str) -> bool {
     path.starts_with("/usr/bin/headwater")
 }
 
-/// The patterns, and the credentials found so far.
+/// Redacts credentials by pattern, and remembers the values it finds so that it can also redact
+/// them in other text.
 pub(super) struct Redactor {
     credential: Regex,
     /// Matches credentials that are recognizable by their format.
@@ -63,7 +66,8 @@ impl Redactor {
         }
     }
 
-    /// Redacts fields by name and location, and remembers the credentials among them.
+    /// Redacts fields based on their name and their position in the document. Remembers the values
+    /// of credential fields for later text redaction.
     pub(super) fn redact_fields(&mut self, value: &mut Value) {
         match value {
             Value::Array(items) => items.iter_mut().for_each(|item| self.redact_fields(item)),
@@ -89,7 +93,8 @@ impl Redactor {
                     self.redact_setting(name, value, name.starts_with("HEADWATER_"))
                 }
                 ("command" | "args", _) if !is_ours => *value = REDACTED.into(),
-                // One string keeps each flag next to its value for the text patterns.
+                // Join the arguments into one string, so that the text patterns can match a flag
+                // together with its value.
                 ("args", _) => {
                     let words = value
                         .as_array()
@@ -172,7 +177,8 @@ impl Redactor {
             value.map(|value| value.len())
         });
         let redact_text = String::from_utf8_lossy(&redact_text).into_owned();
-        // In reverse order, a credential comes before those that are a prefix of it.
+        // Iterate in reverse sort order, so that a credential is replaced before any shorter
+        // credential that is a prefix of it.
         self.known
             .iter()
             .rev()
@@ -182,7 +188,9 @@ impl Redactor {
     }
 }
 
-/// Redacts the value after each match. `length` gets the captured name and the remaining text. `None` keeps the value.
+/// Redacts the value that follows each match of `names`. The `length` callback receives the
+/// captured name and the text after the match. It returns the length of the value to redact, or
+/// `None` to keep the value.
 fn redact_after(
     names: &Regex,
     mut rest: &[u8],

@@ -48,7 +48,8 @@ pub(super) struct Pods {
     pub(super) operators: Vec<Pod>,
 }
 
-/// Adds the Cluster, its Topics, the objects created for it, the operator, and the events of them all.
+/// Adds the Cluster, its Topics, the objects created for the Cluster, the operator, and the events
+/// of all these objects.
 pub(super) async fn collect(
     kubernetes: &Kubernetes,
     cluster: &Cluster,

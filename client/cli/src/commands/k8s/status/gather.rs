@@ -16,11 +16,11 @@ pub(super) struct Snapshot {
     pub(super) clusters: Vec<Cluster>,
     /// Topics of all readable namespaces.
     pub(super) topics: Vec<Topic>,
-    /// The broker pods of the clusters' namespaces.
+    /// The broker pods in the Clusters' namespaces.
     pub(super) pods: Vec<Pod>,
-    /// All claims of the clusters' namespaces.
+    /// All persistent volume claims in the Clusters' namespaces.
     pub(super) claims: Vec<PersistentVolumeClaim>,
-    /// All warnings of the clusters' namespaces.
+    /// All Warning events in the Clusters' namespaces.
     pub(super) events: Vec<Event>,
     /// `None` if Leases are not readable.
     pub(super) operators: Option<Vec<Operator>>,
@@ -29,7 +29,8 @@ pub(super) struct Snapshot {
 }
 
 impl Snapshot {
-    /// Returns the objects of a successful read. Otherwise records the error and returns none.
+    /// Returns the objects of a successful read. After a failed read, records the error and returns
+    /// an empty list.
     fn read<T>(&mut self, what: &str, read: Result<Vec<T>, ApiError>) -> Vec<T> {
         read.unwrap_or_else(|error| {
             let Failure {

@@ -1,5 +1,5 @@
-//! Health findings of all ready brokers. Each is queried, because only a broker itself knows about
-//! its full disk or damaged log.
+//! Collects the health findings of all ready brokers. Every broker is queried, because some
+//! problems, such as a full disk or a damaged log, are known only to the affected broker.
 
 use futures::{StreamExt as _, stream};
 use headwater_client::types::{Finding, GetHealthResponse, Severity};
@@ -9,7 +9,8 @@ use crate::kubernetes::request::{CONCURRENT_PODS_MAX, call_broker};
 use crate::kubernetes::{Kubernetes, in_one_line};
 use crate::session::Session;
 
-/// Queries each ready broker. A broker that does not respond gets a remark.
+/// Queries each ready broker. If a broker does not respond, the error is added to that broker's
+/// `remarks`.
 pub(super) async fn add_health(
     kubernetes: &Kubernetes,
     session: &Session,
@@ -58,8 +59,8 @@ fn warning(finding: &headwater_crds::Finding) -> Finding {
     }
 }
 
-/// Deduplicates findings and sorts them by descending severity. A finding names its pods unless all
-/// `brokers` report it.
+/// Deduplicates findings and sorts them by descending severity. Unless every broker reports a
+/// finding, its message lists the pods that reported it.
 fn merge(responses: Vec<(String, GetHealthResponse)>, brokers: usize) -> GetHealthResponse {
     let healthy = responses.iter().all(|(_, health)| health.healthy);
     let mut merged: Vec<(Finding, Vec<String>)> = Vec::new();

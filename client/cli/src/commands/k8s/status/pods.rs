@@ -35,12 +35,12 @@ pub(super) struct ClaimView {
     pub(super) capacity: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) class: Option<String>,
-    /// The pod that uses it.
+    /// The pod that mounts the claim.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) pod: Option<String>,
 }
 
-/// Whether an object is labelled as the cluster's.
+/// Whether an object is in the Cluster's namespace and has the Cluster's instance label.
 pub(super) fn belongs_to<K: kube::Resource>(object: &K, cluster: &Cluster) -> bool {
     let labels = object.meta().labels.as_ref();
     let instance = labels.and_then(|labels| labels.get(INSTANCE_LABEL));
@@ -139,7 +139,8 @@ fn remarks(pod: &Pod, containers: &[&ContainerStatus]) -> Vec<String> {
     remarks
 }
 
-/// Returns the claims that are labelled as the cluster's, named in its status, or used by its pods.
+/// Returns the claims that have the Cluster's instance label, are named in its status, or are used
+/// by its pods.
 pub(super) fn claims(
     cluster: &Cluster,
     pods: &[&Pod],

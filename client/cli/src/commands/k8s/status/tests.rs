@@ -1,4 +1,4 @@
-//! Tests from Kubernetes objects to the rendered status.
+//! Tests that build Kubernetes objects and check the status rendered from them.
 
 use headwater_crds::{Cluster, Topic};
 use jiff::Timestamp;

@@ -8,7 +8,8 @@ use crate::output::{Printable, columns, key_values};
 use crate::ui::Paint;
 use crate::units::{format_age, pluralize};
 
-/// Maximum rows in a Cluster's Topic table. With more Topics, the Ready ones are only counted.
+/// Maximum number of rows in a Cluster's Topic table. If there are more Topics, only those that are
+/// not Ready are listed.
 const TOPICS_SHOWN_MAX: usize = 20;
 /// Maximum warnings shown per Cluster.
 const WARNINGS_SHOWN_MAX: usize = 10;

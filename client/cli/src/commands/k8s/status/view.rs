@@ -222,7 +222,7 @@ impl ClusterView {
     }
 }
 
-/// Returns the Topics that reference the Cluster, those that are not Ready first.
+/// Returns the Topics that reference the Cluster. Topics that are not Ready are sorted first.
 fn topics(namespace: &str, name: &str, topics: &[Topic]) -> Vec<TopicView> {
     let ours = topics
         .iter()

@@ -25,10 +25,10 @@ pub(super) struct WarningView {
 }
 
 /// Returns the last hour's warnings, newest first. They cover the Cluster, its Topics in the same
-/// namespace, and the objects named after it: StatefulSet, pods, claims and Services.
+/// namespace, and the objects named after the Cluster: its StatefulSet, pods, claims and Services.
 ///
-/// Warnings about those objects from before the Cluster became Ready are omitted, because every
-/// broker start causes some.
+/// For the StatefulSet, pods, claims and Services, warnings from before the Cluster became Ready
+/// are omitted, because every broker start causes some.
 pub(super) fn warnings(
     cluster: &Cluster,
     topics: &[&str],
